@@ -152,3 +152,16 @@ it('a follower that has just lost all links but the one to the leader reads thro
   cluster.run(500);
   expect(cluster.readMs(FOLLOWER)).toBe(4 * ONE_WAY_MS);
 });
+
+it.for([
+  { about: 'only its own links to them are slow', toLeaderMs: ONE_WAY_MS, readMs: 4 * ONE_WAY_MS },
+  { about: 'they are far from the leader too', toLeaderMs: 60, readMs: 2 * 60 },
+])('a follower that is far from the other followers reads by the faster way if $about', ({ toLeaderMs, readMs }) => {
+  const oneWayMs = (...ends: number[]) => {
+    if (ends.includes(FOLLOWER)) return ends.includes(LEADER) ? ONE_WAY_MS : 60;
+    return ends.includes(LEADER) ? toLeaderMs : ONE_WAY_MS;
+  };
+  const cluster = new DistantCluster({ voters: 5, oneWayMs });
+  cluster.run(500);
+  expect(cluster.readMs(FOLLOWER)).toBe(readMs);
+});

@@ -13,6 +13,9 @@ import type { PeerState, PeerTracker } from './peers.ts';
 import type { ReplicaLog } from './replica-log.ts';
 import type { PaxosRules } from './rules.ts';
 
+/** Measured round trips on equal links differ by up to this much. */
+const LATENCY_NOISE_MS = 2;
+
 export interface ReadPollDeps {
   readonly out: EffectOutbox;
   readonly log: ReplicaLog;
@@ -31,6 +34,11 @@ export function membersToPoll(deps: ReadPollDeps, leader: PeerState, isBusy: boo
   const polled = isFar ? peers.all.filter((peer) => peers.mayBePolled(peer, out.nowMs)) : [leader];
   const takesPart = (voter: MemberSlot) => voter === membership.self || polled.some(({ member }) => member === voter);
   return membership.quorums.phase2(takesPart) ? polled : [];
+}
+
+/** Whether the leader's round may be faster than a poll, because the other voters may be much nearer to the leader. */
+export function mayLeaderBeFaster({ out, peers }: ReadPollDeps, leader: PeerState): boolean {
+  return !peers.hasQuorumWithin(2 * leader.latencyMs + LATENCY_NOISE_MS, out.nowMs);
 }
 
 /** The slot that a read must see. `knownUpTo`: what a member has reported since the read began, if anything. */

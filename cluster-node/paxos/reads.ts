@@ -19,7 +19,7 @@ import type {
 import { noLeaderTimeoutMs } from './patience.ts';
 import type { PeerTracker } from './peers.ts';
 import type { QuorumSystem } from './quorum.ts';
-import { membersToPoll, ReadPoll, type ReadPollDeps, readSlotOf } from './read-poll.ts';
+import { mayLeaderBeFaster, membersToPoll, ReadPoll, type ReadPollDeps, readSlotOf } from './read-poll.ts';
 import type { PaxosRules } from './rules.ts';
 import { MESSAGE_OVERHEAD_BYTES, type InFlightMessage, SendWindow } from './send-window.ts';
 
@@ -215,7 +215,7 @@ export class PendingClientReads {
     for (const pending of this.#bySequence.values()) this.#checkPoll(pending);
   }
 
-  /** Returns false if the read must go to the leader instead. */
+  /** Returns false if the read must also go to the leader's round, or only there. */
   #startPoll(pending: PendingRead): boolean {
     const { out, options, peers, route } = this.#deps;
     const leader = peers.get(route.next(0));
@@ -226,7 +226,7 @@ export class PendingClientReads {
     pending.parcel = this.#questions.send(MESSAGE_OVERHEAD_BYTES, out.nowMs);
     pending.retryAtMs = out.nowMs + (leader.roundTripMs ?? 0) + POLL_PATIENCE_HEARTBEATS * options.heartbeatMs;
     for (const { member } of polled) pending.poll.ask(member);
-    return true;
+    return !mayLeaderBeFaster(this.#deps, leader);
   }
 
   #checkPoll({ request, poll }: PendingRead): void {
