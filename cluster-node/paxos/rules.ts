@@ -130,7 +130,10 @@ export interface PaxosRules {
    * would look for a decision. The invitee's own copy must be durable, for `knownUpTo`.
    */
   learnedUpTo(slots: { readonly chosenUpTo: Slot; readonly invitedUpTo: Slot; readonly ownUpTo: Slot }): Slot;
-  /** A node has never decided a later slot by counting votes. A restart may lose the decided slot, but not the entries. */
+  /**
+   * An upper bound on the slots that this node has decided by counting votes. A restart may lose the decided slot, but
+   * not the entries.
+   */
   knownUpTo(log: { readonly decidedUpTo: Slot; readonly acceptedAtStart: Slot }): Slot;
   /**
    * The slot that a read must see because of one invitation. `knownUpTo` is the invitee's report from after the read

@@ -1,6 +1,7 @@
 /**
  * Reports to the peers whether this node has watchers or serializable reads. If it has, the leader notifies it of each
- * decision immediately. Otherwise the leader saves that message, and the decision arrives with the next write or tick.
+ * decision immediately, and may invite it to count the votes. Otherwise the leader saves those messages, and the
+ * decision arrives with the next write or tick.
  */
 
 /** How long a read counts. This also limits how often the report changes. */

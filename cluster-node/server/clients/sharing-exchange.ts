@@ -101,7 +101,7 @@ export class FairSharingExchange {
     }
   }
 
-  /** A write through a follower takes two round trips, and may wait for one sync before its own. */
+  /** A write through a follower takes up to two round trips, and may wait for one sync before its own. */
   #estimate(roundTripMs: number): void {
     const earlier = this.#deps.takeBusyRatio() < BUSY_RATIO ? [] : this.#measured.slice(-MEASUREMENTS);
     this.#measured = [...earlier, { roundTripMs, syncMs: this.#fastestSyncMs }];

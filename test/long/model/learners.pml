@@ -56,7 +56,7 @@ inline decide(me) {
   visible = MAX(visible, decided[me])
 }
 
-/* Leadership.#sendBatch and Invitations.extend */
+/* Leadership.#sendBatch and LeaderInvitations.extend */
 inline propose(invitees) {
   if
   :: promised[0] == 1 && received[0] < SLOTS ->

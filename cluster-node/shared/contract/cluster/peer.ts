@@ -171,7 +171,7 @@ export interface HeartbeatReply {
   readonly decidedUpTo: Slot;
   /** Whether this reply answers a heartbeat of the leader of the ballot `promised`. */
   readonly confirms: boolean;
-  /** The sender has never decided a later slot by counting votes. Absent: its release knows no invitations or read queries. */
+  /** An upper bound on the slots that the sender has decided by counting votes. Absent: it runs 0.8.0. */
   readonly knownUpTo?: Slot;
 }
 
