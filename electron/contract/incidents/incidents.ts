@@ -209,7 +209,7 @@ export const incidentCalls = {
     .input(z.object({ upToIncidentId: z.number().int() }))
     .output(z.void()),
   /**
-   * The incidents that began or ended since any caller last asked. This way only one window shows each notification.
+   * The incidents that began or ended since this person last asked. This way only one window shows each notification.
    */
   takeNotifications: call({ role: 'viewer', ...ownData }).output(z.array(incidentSchema)),
   thresholds: call({ role: 'viewer', ...ownData }).output(incidentThresholdsSchema),

@@ -10,6 +10,7 @@ import {
 import { toJsonDiffs } from '../../contract/basics/json-diff.ts';
 import { incidentCalls } from '../../contract/incidents/incidents.ts';
 import type { HistoryGapFiller } from '../monitoring/recordings/gap-filler.ts';
+import { currentTeamMember } from '../state/computer/person.ts';
 import { type IncidentFactsDeps, gatherIncidentFacts } from './causes/causes.ts';
 import { readPeriodActivity, type IncidentDeps } from './tracking/period-activity.ts';
 import type { IncidentMonitor } from './tracking/incident-monitor.ts';
@@ -32,12 +33,12 @@ export function incidentHandlers(deps: IncidentCallDeps) {
   return os.router({
     list: os.list.handler(async ({ input }) => {
       await Promise.race([watch.catchUp(input?.clusterId), pause(SEARCH_PATIENCE_MS, undefined, { ref: false })]);
-      return incidents.list();
+      return incidents.list(currentTeamMember());
     }),
     unsearched: os.unsearched.handler(() => watch.unsearched()),
-    changes: os.changes.handler(({ signal }) => toJsonDiffs(incidents.watch(signal))),
-    markRead: os.markRead.handler(({ input }) => incidents.markRead(input.upToIncidentId)),
-    takeNotifications: os.takeNotifications.handler(() => incidents.takeNotifications()),
+    changes: os.changes.handler(({ signal }) => toJsonDiffs(incidents.watch(signal, currentTeamMember()))),
+    markRead: os.markRead.handler(({ input }) => incidents.markRead(input.upToIncidentId, currentTeamMember())),
+    takeNotifications: os.takeNotifications.handler(() => incidents.takeNotifications(currentTeamMember())),
     thresholds: os.thresholds.handler(() => incidents.thresholds),
     setThresholds: os.setThresholds.handler(({ input }) => incidents.setThresholds(input)),
     addNote: os.addNote.handler(({ input }) => addIncidentNote(store, input)),

@@ -8,6 +8,7 @@ import { migrateSymptom } from '../../migrations/incidents.ts';
 import { streamLatestValues } from '../../state/basics/latest.ts';
 import { Listeners } from '../../state/basics/listeners.ts';
 import type { FleetStore } from '../../state/store/store.ts';
+import { PersonalMarks } from './personal-marks.ts';
 import { IncidentLog } from './pure/incident-log.ts';
 import { type TrackedSymptom, trackedSymptomSchema } from './pure/tracked-symptom.ts';
 import type { SymptomLog } from './pure/symptom-log.ts';
@@ -20,6 +21,8 @@ export class IncidentStore {
   readonly #store: FleetStore;
   readonly #log: IncidentLog;
   readonly #listeners = new Listeners();
+  /** Keyed by the person's name. */
+  readonly #personal = new Map<string, PersonalMarks>();
   #saved: readonly TrackedSymptom[];
   #thresholds: IncidentThresholds;
 
@@ -40,13 +43,18 @@ export class IncidentStore {
     return thresholds;
   }
 
-  /** Newest first. */
-  list(): Incident[] {
-    return [...this.#log.incidents];
+  /** Newest first. `reader`: the person whose marks they have. Default: the state folder's owner. */
+  list(reader?: string): Incident[] {
+    return [...this.#logOf(reader).incidents];
   }
 
-  watch(signal?: AbortSignal): AsyncGenerator<Incident[], void, void> {
-    return streamLatestValues({ read: () => this.list(), subscribe: this.#listeners.add, signal });
+  #logOf(reader: string | undefined): Pick<IncidentLog, 'mark'> & { readonly incidents: readonly Incident[] } {
+    if (reader === undefined) return this.#log;
+    return this.#personal.getOrInsertComputed(reader, () => new PersonalMarks(this.#store, this.#log, reader));
+  }
+
+  watch(signal?: AbortSignal, reader?: string): AsyncGenerator<Incident[], void, void> {
+    return streamLatestValues({ read: () => this.list(reader), subscribe: this.#listeners.add, signal });
   }
 
   /** Runs `work` and stores what it changed. */
@@ -55,20 +63,24 @@ export class IncidentStore {
     this.#save();
   }
 
-  markRead(upToIncidentId: number): void {
-    const unread = this.list().filter(({ isRead, incidentId }) => !isRead && incidentId <= upToIncidentId);
-    this.#log.mark(unread, () => ({ isRead: true }));
-    this.#save();
+  markRead(upToIncidentId: number, reader?: string): void {
+    const unread = this.list(reader).filter(({ isRead, incidentId }) => !isRead && incidentId <= upToIncidentId);
+    this.#mark(reader, unread, () => ({ isRead: true }));
   }
 
   /** An incident that the operator has already read about needs no notification. */
-  takeNotifications(): Incident[] {
-    const news = this.list().filter(({ told, isRead, endedAtUnixMs }) =>
+  takeNotifications(reader?: string): Incident[] {
+    const news = this.list(reader).filter(({ told, isRead, endedAtUnixMs }) =>
       told === 'nothing' ? !isRead : told === 'beginning' && endedAtUnixMs !== null,
     );
-    this.#log.mark(news, ({ endedAtUnixMs }) => ({ told: endedAtUnixMs === null ? 'beginning' : 'end' }));
-    this.#save();
+    this.#mark(reader, news, ({ endedAtUnixMs }) => ({ told: endedAtUnixMs === null ? 'beginning' : 'end' }));
     return news;
+  }
+
+  #mark(reader: string | undefined, ...[incidents, marksOf]: Parameters<IncidentLog['mark']>): void {
+    if (incidents.length > 0) this.#logOf(reader).mark(incidents, marksOf);
+    if (incidents.length > 0 && reader !== undefined) this.#listeners.tell();
+    this.#save();
   }
 
   /** If the disk is full, a later call stores the changes. */

@@ -1,6 +1,7 @@
 /** The person for whom the engine works. Like the caller, the person follows the work across `await`. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Person } from '../../../contract/model/person.ts';
+import { currentCaller } from './caller.ts';
 import { localUserAtHost } from './own-user.ts';
 
 /** What a shell hands to the router. */
@@ -34,6 +35,12 @@ export async function asPerson<T>(person: Person | null, work: () => T | Promise
 /** As they were when the call or the operation began. null: the engine works for itself. */
 export function currentPerson(): Person | null {
   return current.getStore()?.person ?? null;
+}
+
+/** The name of the current person. undefined: it is the state folder's owner, or the engine itself. */
+export function currentTeamMember(): string | undefined {
+  const name = currentPerson()?.name;
+  return name === localUserAtHost(currentCaller()?.user) ? undefined : name;
 }
 
 /** The name for the audit log, locks, notes, reports and writes of keys. */

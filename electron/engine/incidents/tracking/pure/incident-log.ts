@@ -32,6 +32,10 @@ export class IncidentLog {
     if (this.symptoms !== before) this.#regroup();
   }
 
+  worstIdOf({ incidentId }: Incident): number {
+    return this.#worst.get(incidentId)?.incidentId ?? 0;
+  }
+
   /** Read and notification marks belong to the worst symptom, so an incident that worsens is reported again. */
   mark(
     incidents: readonly Incident[],
