@@ -16,7 +16,13 @@ import { UsageError } from '../printing/errors.ts';
 import { printNote, printResult } from '../printing/result.ts';
 import { clusterIdsContaining } from '../parsing/find.ts';
 import { type OutputLines, joinParagraphs, verbatim } from '../printing/lines.ts';
-import { historyPeriodFromOptions, periodFromOptions, periodOptions, integerParser } from '../parsing/options.ts';
+import {
+  historyPeriodFromOptions,
+  openPeriodFromOptions,
+  periodFromOptions,
+  periodOptions,
+  integerParser,
+} from '../parsing/options.ts';
 import { saveOutputFile } from '../running/output-file.ts';
 import { printRawData } from '../printing/output.ts';
 import type { ReadOnlyClient } from '../starting/reading-client.ts';
@@ -34,10 +40,14 @@ export const historyCommands = [
       '--limit <n>': { about: 'number of entries, newest first', parse: integerParser(1, 10_000), default: 20 },
       '--search <words>':
         'show only entries that contain all of these words; the commands recorded in each entry are searched too',
+      '--from <time>':
+        'show only entries from this time on: a relative time (15m, 3d), a time of day (14:02), or a date and time',
+      '--to <time>': 'show only entries up to this time, in the same format as --from',
+      '--who <name>': 'show only entries of this person, such as "ann" or "ann@laptop"',
     },
     engine: 'reading',
-    async run({ limit, search, ...given }, client) {
-      const entries = await client.audit.list({ limit, search });
+    async run({ limit, search, who, from, to, ...given }, client) {
+      const entries = await client.audit.list({ limit, search, who, ...openPeriodFromOptions(from, to) });
       printResult(given, { entries }, () => reportAudit(entries));
       for (const { gap } of entries) if (gap) printNote(gap);
       if (entries.length > 0) return;

@@ -118,6 +118,13 @@ export function periodFromOptions({ from, to }: PeriodOptions, nowUnixMs = Date.
   return { fromUnixMs, toUnixMs };
 }
 
+/** For a period whose start or end may be missing. Throws UsageError. */
+export function openPeriodFromOptions(from: string | undefined, to: string | undefined): Partial<Period> {
+  if (from !== undefined && to !== undefined) return periodFromOptions({ from, to });
+  if (from !== undefined) return { fromUnixMs: parseTimeOption('--from', from) };
+  return to === undefined ? {} : { toUnixMs: parseTimeOption('--to', to) };
+}
+
 /** Parses the time given in an option. Throws UsageError. */
 export function parseTimeOption(flag: string, text: string): number {
   const unixMs = parseTimeInput(text, { nowUnixMs: Date.now() });

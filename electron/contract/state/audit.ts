@@ -77,6 +77,11 @@ export const auditQuerySchema = z.object({
   /** Name of the cluster. null: any. */
   cluster: z.string().nullable().default(null),
   result: auditEntrySchema.shape.result.nullable().default(null),
+  /** Finds the entries that were under way in this period. */
+  fromUnixMs: z.number().optional(),
+  toUnixMs: z.number().optional(),
+  /** The author's name, or its part before the "@". Ignores case. */
+  who: z.string().max(300).optional(),
   /** Does not ask the hosts first, so the newest entries of other consoles may be missing. */
   isFromCopy: z.boolean().default(false),
 });

@@ -92,5 +92,5 @@ export async function getClientAccess(
   const endpoints = store.listMembers(clusterId).map(endpointOf);
   if (user === undefined) return { endpoints, tls };
   const act = { kind: 'certificateIssue', title: `Issue a certificate for the user ${user} of ${cluster}`, cluster };
-  return { endpoints, tls: await audit.act({ ...act, changesCluster: true }, () => keysOf(clusterId).issueFor(user)) };
+  return { endpoints, tls: await audit.act(act, () => keysOf(clusterId).issueFor(user)) };
 }

@@ -37,7 +37,7 @@ async function freeze(deps: ProvisioningDeps, clusterId: string): Promise<void> 
   if (due === null || !(await logFreeze(deps, { clusterId, nodes: due.nodes }, CONSOLE_FREEZE))) return;
   const text = `was frozen by this console, because it accepted writes after ${due.successor} had replaced it`;
   deps.store.appendEvent({ clusterId, hostId: null, nodeId: null, subject: due.name, level: 'bad', text });
-  // A failed attempt is repeated, so only the success has an entry. The next change sends it to the hosts.
+  // A failed attempt is repeated, so only the success has an entry.
   const action = { kind: 'clusterFreeze', title: `Freeze ${due.name}`, cluster: due.name };
   await deps.audit.act(action, () => `${due.name} ${text}.`, String);
 }

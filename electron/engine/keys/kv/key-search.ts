@@ -12,9 +12,10 @@ import type {
 import { type EtcdClient, rangeOfPrefix } from '../../hosts/etcd/client.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import { progressTimeoutsMs } from '../../state/failures/limits.ts';
+import { newId } from '../../state/store/ids.ts';
 import { askNodes } from './ask-nodes.ts';
 import { keyTextToBytes, encodeKeyCursor, toRawKey, decodeKeyCursor, rawKeyToText } from './key-forms.ts';
-import { answeringNodeFields, type NodeSelector } from './nodes-to-ask.ts';
+import { answeringNodeFields, type KvDeps, type NodeSelector } from './nodes-to-ask.ts';
 
 const AGAIN_MS = 1000;
 const MAX_FOLDERS = 200;
@@ -28,8 +29,19 @@ export async function findKeys(nodesFor: NodeSelector, search: KeySearch): Promi
   return { ...answeringNodeFields(member), ...value, found, next: encodeKeyCursor(value.next) };
 }
 
+/** The audit log gets an entry before the first page leaves. */
+export async function exportKeys({ nodesFor, audit }: KvDeps, asked: KeyExportRequest): Promise<KeyExportPage> {
+  const page = await exportPagePatiently(nodesFor, asked);
+  if (asked.from !== null) return page;
+  const { cluster } = await nodesFor(asked);
+  const title = asked.prefix === '' ? 'Export all keys' : `Export the keys under ${asked.prefix}`;
+  const about = { operationId: newId('a'), kind: 'keysExportFile', title, cluster, why: null };
+  audit.progress(about, { result: 'succeeded', outcome: `The export began at revision ${page.revision}.` });
+  return page;
+}
+
 /** Retries every page but the first, so that a running export survives a short outage. */
-export async function exportKeys(nodesFor: NodeSelector, asked: KeyExportRequest): Promise<KeyExportPage> {
+async function exportPagePatiently(nodesFor: NodeSelector, asked: KeyExportRequest): Promise<KeyExportPage> {
   for (let failedAtMs: number | undefined; ; await sleep(AGAIN_MS))
     try {
       return await exportPage(nodesFor, asked);

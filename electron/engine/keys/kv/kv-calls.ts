@@ -38,7 +38,7 @@ export function kvHandlers(deps: KvDeps, archives: LogArchives | null = null) {
       withArchiveFallback(history(signal), input, (own) => sizesOfKeys(own.nodesFor, input)),
     ),
     export: os.export.handler(({ input, signal }) =>
-      withArchiveFallback(history(signal), input, (own) => exportKeys(own.nodesFor, input)),
+      withArchiveFallback(history(signal), input, (own) => exportKeys(own, input)),
     ),
     previewImport: os.previewImport.handler(({ input }) => previewKeyImportBatch(deps, input)),
     import: os.import.handler(({ input }) => importKeyBatch(deps, input)),

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { auditResultOf } from '../../../contract/state/audit.ts';
+import { asPerson, currentAuthor } from '../computer/person.ts';
 import { FailureError } from '../failures/failure.ts';
 import { OperationManager } from '../operations/operations.ts';
 import { FleetStore } from '../store/store.ts';
@@ -29,7 +30,42 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 const failover = { kind: 'failover', title: 'Make node-2 the leader' } as const;
 
+const as = <T>(name: string, work: () => T) => asPerson({ name, role: 'operator' }, work);
+
 describe('the audit', () => {
+  it('keeps the author of an operation after their call has ended', async () => {
+    const left = Promise.withResolvers<void>();
+    const { operationId } = await as('ann', () =>
+      operations.begin(failover, async (run) => {
+        await left.promise;
+        const about = { ...failover, operationId: run.operationId, cluster: null, why: null, plan: null };
+        return audit.of(about, async () => `Done for ${currentAuthor()}.`);
+      }),
+    );
+    await as('bob', () => left.resolve());
+    await operations.settled(operationId);
+    expect(audit.list({ limit: 10 })).toMatchObject([{ who: 'ann', outcome: 'Done for ann.' }]);
+  });
+
+  it('does not name a person for what the engine does later from a connection that they opened', async () => {
+    const later = Promise.withResolvers<void>();
+    const { done } = await as('ann', () => ({ done: later.promise.then(() => audit.act(failover, () => {})) }));
+    later.resolve();
+    await done;
+    expect(audit.list({ limit: 10 })).toMatchObject([{ who: currentAuthor() }]);
+  });
+
+  it('finds entries by their author and their period', async () => {
+    const startUnixMs = now;
+    for (const name of ['Ann@example.org', 'anne', 'bob'])
+      await as(name, () => audit.act(failover, () => (now += 100))).then(() => (now += 100));
+    const found = (query: object) => audit.list({ limit: 10, ...query }).map(({ who }) => who);
+    expect(found({ who: 'ann' })).toEqual(['Ann@example.org']);
+    expect(found({ who: 'ann@example.org' })).toEqual(['Ann@example.org']);
+    expect(found({ fromUnixMs: startUnixMs + 250 })).toEqual(['bob', 'anne']);
+    expect(found({ fromUnixMs: startUnixMs + 150, toUnixMs: startUnixMs + 350 })).toEqual(['anne']);
+  });
+
   it('has an operation with its reason and steps, without anybody telling it', async () => {
     const { operationId } = operations.begin(failover, async (run) => {
       await run.step({ hostId: 'h-ab12cd34', host: 'db2', step: 'Hand over' }, async () => {

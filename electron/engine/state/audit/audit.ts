@@ -26,13 +26,11 @@ const storedEntrySchema = auditEntrySchema.transform(migrateAuditEntry);
 export interface AuditedAction {
   readonly kind: string;
   readonly title: string;
-  /** Name of the cluster. */
+  /** Name of the cluster, whose hosts get the entry at once. */
   readonly cluster?: string;
   readonly host?: string;
   readonly address?: string;
   readonly why?: string | null | undefined;
-  /** If omitted, the action affects only this console, and its entry is sent with the cluster's next change. */
-  readonly changesCluster?: boolean;
 }
 
 export class AuditLog {
@@ -53,16 +51,32 @@ export class AuditLog {
     this.#sharing = new AuditLogSharing({ ...deps, logs: this.logs, entryOf: (id) => this.#get(id), stopAt });
   }
 
-  /** Newest first. */
-  list({ limit, search = '', cluster = null, result = null }: AuditQuery): AuditEntry[] {
+  /** Newest first. Searches only what `shown` leaves of an entry, because a match would give the rest away. */
+  list(query: AuditQuery, shown = (entry: AuditEntry) => entry): AuditEntry[] {
+    const {
+      limit,
+      search = '',
+      cluster = null,
+      result = null,
+      who,
+      fromUnixMs = -Infinity,
+      toUnixMs = Infinity,
+    } = query;
     const words = search.toLowerCase().split(/\s+/).filter(Boolean);
     const isWanted = (entry: AuditEntry) => {
       if (cluster !== null && entry.cluster !== cluster) return false;
       if (result !== null && entry.result !== result) return false;
-      const text = words.length === 0 ? '' : textOf(entry);
+      if (who !== undefined && !isAuthorNamed(entry.who, who)) return false;
+      if (entry.startedAtUnixMs > toUnixMs || this.#endOf(entry) < fromUnixMs) return false;
+      const text = words.length === 0 ? '' : textOf(shown(entry));
       return words.every((word) => text.includes(word));
     };
     return this.#find(limit, isWanted);
+  }
+
+  /** Without an end, a change is either running or was cut off at an unknown time. */
+  #endOf({ operationId, startedAtUnixMs, endedAtUnixMs }: AuditEntry): number {
+    return endedAtUnixMs ?? (this.#sharing.isRunning(operationId) ? this.#clock() : startedAtUnixMs);
   }
 
   /** The entries of a cluster, by its name, that were under way in a period. Newest first. */
@@ -255,8 +269,7 @@ export class AuditLog {
         outcome,
         ...adviceOf(failure),
       });
-      const send = this.#shareAct(operationId);
-      if (act.changesCluster && result === 'succeeded') await send?.();
+      await this.#shareAct(operationId)?.();
     };
     let done: T;
     try {
@@ -330,6 +343,10 @@ function adviceOf(failure: Failure | null): Pick<AuditEntry, 'nextStep' | 'remed
 function stepOf({ host, step, state, detail, startedAtUnixMs, endedAtUnixMs }: OperationStep): AuditEntry['steps'][0] {
   const tookMs = startedAtUnixMs === null || endedAtUnixMs === null ? null : endedAtUnixMs - startedAtUnixMs;
   return { host, step, state, detail, tookMs };
+}
+
+function isAuthorNamed(who: string, name: string): boolean {
+  return `${who}@`.toLowerCase().startsWith(`${name}@`.toLowerCase());
 }
 
 function textOf(entry: AuditEntry): string {

@@ -126,10 +126,15 @@ describe('a stop', () => {
   });
 });
 
-it('sends nothing for a backup, a refused change or an apply that had nothing to do', async () => {
-  for (const one of [operation('clusterBackup', 0), operation('nodeStop', 0, { state: 'failed' }), apply({})])
-    await tell(one);
-  expect([entries().length, sent]).toEqual([3, 0]);
+it('sends nothing for a refused change or an apply that had nothing to do', async () => {
+  for (const one of [operation('nodeStop', 0, { state: 'failed' }), apply({})]) await tell(one);
+  expect([entries().length, sent]).toEqual([2, 0]);
+});
+
+it('sends a backup and an export at once, although they change nothing', async () => {
+  await tell(operation('clusterBackup', 0));
+  await audit.act({ kind: 'keysExport', title: 'Export the CA key', cluster: 'orders' }, () => {});
+  expect(sent).toBe(2);
 });
 
 it('does not make an emergency wait for the hosts', async () => {

@@ -24,7 +24,7 @@ interface AuditLogSharingDeps {
 }
 
 /** These operations leave the hosts untouched unless they say otherwise. Their entries go with the next change. */
-const MAY_ONLY_READ = new Set<Operation['kind']>(['clusterBackup', 'clusterCreate', 'labUp']);
+const MAY_ONLY_READ = new Set<Operation['kind']>(['clusterCreate', 'labUp']);
 
 export class AuditLogSharing {
   send: AuditLogExchange = async () => {};
