@@ -72,6 +72,7 @@ import { OperationManager } from './state/operations/operations.ts';
 import { auditHandlers, operationHandlers } from './state/routes.ts';
 import type { StateFolder } from './state/store/state-folder.ts';
 import { withUpgradeGate } from './upgrade-gate.ts';
+import { shownToCaller } from './viewer-filter.ts';
 
 type Given = 'store' | 'hosts' | 'privileges' | 'port' | 'agents' | 'history' | 'resources' | 'log' | 'clock';
 
@@ -190,7 +191,7 @@ export function composeControlPlane(outside: EngineEnvironment) {
     restores: restoreHandlers(shared, new PointInTimeRestores({ ...scheduled, fetched })),
     alerts: alertHandlers(shared),
     operations: operationHandlers(operations, audit, store),
-    audit: auditHandlers(audit, () => auditCopies.readAll()),
+    audit: auditHandlers(audit, () => auditCopies.readAll(), shownToCaller),
   };
   /** Connects to the hosts that have nodes. */
   const start = ({ isOnDemand = false } = {}): void => {

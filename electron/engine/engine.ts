@@ -55,6 +55,7 @@ import { openStateFolder, type StateFolder } from './state/store/state-folder.ts
 import { FleetStore } from './state/store/store.ts';
 import { copyStateBeforeUpgrade } from './state/store/state-copy.ts';
 import { isUnsupportedRelease } from './migrations/minimum-release.ts';
+import { shownToCaller } from './viewer-filter.ts';
 
 export type { EngineResources };
 
@@ -197,7 +198,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
     keys: kvHandlers(data, control.archives),
     leases: leaseHandlers(data),
     users: userHandlers({ ...shared, ...data }),
-    drills: { ...drillHandlers(shared, drills), ...whatIfHandlers(judging, drills) },
+    drills: { ...drillHandlers(shared, drills, shownToCaller), ...whatIfHandlers(judging, drills) },
     people: peopleHandlers(people),
     events: eventHandlers(store),
     health: healthHandlers({ health, hosts }),

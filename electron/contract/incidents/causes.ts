@@ -227,6 +227,8 @@ export const incidentExplanationSchema = z.object({
   ruledOut: z.array(consideredSchema),
   /** What the figures do not tell, in sentences. */
   notKnown: z.array(z.string()),
+  /** The keys and prefixes that its texts mention, so that they can be withheld from viewers. Missing in bundles. */
+  keyNames: z.array(z.string()).optional(),
   /** Remedies for the flight records that could not be read. */
   remedies: remediesSchema,
 });

@@ -23,7 +23,8 @@ function permitted<File extends Pick<DrillInput, 'text' | 'source'>>(file: File)
   return file;
 }
 
-export function drillHandlers({ store }: HostContext, drills: DrillService) {
+/** `shown` removes what the caller must not see, before it is drawn. */
+export function drillHandlers({ store }: HostContext, drills: DrillService, shown: <Value>(value: Value) => Value) {
   const os = implement(drillCalls);
   return os.router({
     list: os.list.handler(() => listDrills(store)),
@@ -34,9 +35,9 @@ export function drillHandlers({ store }: HostContext, drills: DrillService) {
     check: os.check.handler(({ input }) => drills.preview(input)),
     run: os.run.handler(({ input }) => drills.run(permitted(input))),
     simulate: os.simulate.handler(({ input, signal }) => drills.simulate(input, signal)),
-    live: os.live.handler(({ input }) => drills.live(input.operationId)),
+    live: os.live.handler(({ input }) => drills.live(input.operationId, shown)),
     reports: os.reports.handler(({ input }) => listDrillReports(store, input.clusterId)),
-    page: os.page.handler(({ input }) => drillReportPage(getDrillReport(store, input.operationId))),
+    page: os.page.handler(({ input }) => drillReportPage(shown(getDrillReport(store, input.operationId)))),
     report: os.report.handler(({ input }) => getDrillReport(store, input.operationId)),
   });
 }

@@ -1,6 +1,6 @@
 /** Routes the calls about operations, events, people and the audit log. */
 import { implement } from '@orpc/server';
-import { auditCalls, describeUnreadAudit } from '../../contract/state/audit.ts';
+import { auditCalls, type AuditEntry, describeUnreadAudit } from '../../contract/state/audit.ts';
 import { eventCalls } from '../../contract/state/events.ts';
 import { operationCalls, roleToStop } from '../../contract/state/operations.ts';
 import { peopleCalls } from '../../contract/state/people.ts';
@@ -51,7 +51,11 @@ export function eventHandlers(store: FleetStore) {
 }
 
 /** `readHosts` takes the entries of other consoles, and returns the names of the clusters that it could not read. */
-export function auditHandlers(audit: AuditLog, readHosts: () => Promise<string[]>) {
+export function auditHandlers(
+  audit: AuditLog,
+  readHosts: () => Promise<string[]>,
+  shown: (entry: AuditEntry) => AuditEntry,
+) {
   const os = implement(auditCalls);
   return os.router({
     clusters: os.clusters.handler(() => [
@@ -59,7 +63,7 @@ export function auditHandlers(audit: AuditLog, readHosts: () => Promise<string[]
     ]),
     list: os.list.handler(async ({ input }) => {
       const unread = input.isFromCopy ? [] : (await readHosts()).filter((name) => name === (input.cluster ?? name));
-      const [newest, ...older] = audit.list(input);
+      const [newest, ...older] = audit.list(input, shown);
       if (newest === undefined) return [];
       const gaps = unread.map(describeUnreadAudit);
       return [gaps.length > 0 ? { ...newest, gap: gaps.concat(newest.gap ?? []).join(' ') } : newest, ...older];

@@ -137,6 +137,12 @@ it('ends an open stream when its person loses the role', async () => {
   expect((await prompts.next()).value).toEqual([]);
   person = personWith('operator');
   await expect(prompts.next()).rejects.toMatchObject({ data: { kind: 'roleNeeded' } });
+
+  // It has not been filtered so far.
+  const fleet = await clientOf(() => person).fleet.changes();
+  await fleet.next();
+  person = personWith('viewer');
+  await expect(fleet.next()).rejects.toMatchObject({ data: { kind: 'roleNeeded' } });
 });
 
 it("gives a relayed browser its own role, and the socket's other guests the owner's", async () => {

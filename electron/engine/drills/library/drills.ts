@@ -158,7 +158,7 @@ export class DrillService {
     return this.#options.faults.commands.search();
   }
 
-  live(operationId: string): LiveDrill | null {
+  live(operationId: string, shown: <Value>(value: Value) => Value): LiveDrill | null {
     const running = this.#running.get(operationId);
     if (running === undefined) return null;
     const { drill, probe, watch } = running;
@@ -172,7 +172,7 @@ export class DrillService {
       drill.expect.filter(({ isGuarantee }) => !isGuarantee),
       figures,
     );
-    const run = { figures, faults: [...watch.periods, ...probe.lock.periods] };
+    const run = shown({ figures, faults: [...watch.periods, ...probe.lock.periods] });
     const charts = { chart: writesChart(run), probeCharts: probeCharts(run) };
     const waitsLeftMs = waitsLeftMsOf(running, this.#options.operations.get(operationId));
     const course = { seconds: figures.seconds, faults: run.faults, waitsLeftMs };

@@ -195,13 +195,13 @@ test('counts the other problems of the period', async () => {
 
 test('leaves alone a period with complete records, another period and another cluster', async () => {
   await saver.saveDue();
-  expect(saver.explainPeriod(facts)).toEqual(explainIncident(facts));
+  expect(saver.explainPeriod(facts)).toEqual({ ...explainIncident(facts), keyNames: [] });
   loseRecords();
   for (const other of [
     { ...facts, fromUnixMs: at(35) },
     { ...facts, clusterId: 'c-00000002' },
   ])
-    expect(saver.explainPeriod(other)).toEqual(explainIncident(other));
+    expect(saver.explainPeriod(other)).toEqual({ ...explainIncident(other), keyNames: [] });
 });
 
 test.each([null, at(39)])(

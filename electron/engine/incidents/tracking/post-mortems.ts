@@ -30,6 +30,8 @@ import { analyzePeriod, explainIncident } from '../causes/explain.ts';
 import { PLACEHOLDER_TIME_ZONE, withLocalTimes } from '../causes/words.ts';
 import type { IncidentDeps } from './period-activity.ts';
 import { periodOfIncident, withStoredFindings } from './pure/stored-findings.ts';
+import { migratePostMortem } from '../../migrations/post-mortem.ts';
+import { withKeyNames } from './key-names.ts';
 
 const POST_MORTEM = 'postMortem';
 /** The evidence on which each post-mortem is based. These small documents are read at startup. */
@@ -48,7 +50,8 @@ const basisSchema = z.object({
   unreadHostIds: z.array(z.string()),
 });
 type Basis = z.infer<typeof basisSchema>;
-const withoutHistorySchema = postMortemSchema.pick({ explanation: true });
+const storedSchema = postMortemSchema.transform(migratePostMortem);
+const withoutHistorySchema = postMortemSchema.pick({ explanation: true }).transform(migratePostMortem);
 
 /** The retry interval for a host that answers, but does not return its flight record. */
 const RETRY_MS = 300_000;
@@ -92,7 +95,7 @@ export class PostMortems {
     if (incident === undefined) return null;
     const found =
       (this.#isOutdated(incident) ? await this.#renew(incident) : null) ??
-      this.#deps.store.getDocument(POST_MORTEM, String(incidentId), postMortemSchema);
+      this.#deps.store.getDocument(POST_MORTEM, String(incidentId), storedSchema);
     return found && { ...found, explanation: withLocalTimes(found.explanation, timeZone) };
   }
 
@@ -100,7 +103,7 @@ export class PostMortems {
   explainPeriod(facts: IncidentFacts, timeZone?: string): IncidentExplanation {
     const analysis = analyzePeriod(facts, timeZone);
     const fresh = analysis.explanation;
-    if (fresh.report === undefined) return fresh;
+    if (fresh.report === undefined) return withKeyNames(fresh, facts);
     const incidents = this.#deps.incidents
       .list()
       .filter((one) => periodsOverlap(periodOfIncident(one), facts) && this.#clusterOf(one) === facts.clusterId);
@@ -114,7 +117,8 @@ export class PostMortems {
         ? { incident, explanation: withLocalTimes(found.explanation, timeZone, { shownIn: facts }) }
         : [];
     });
-    return withStoredFindings(analysis, stored, incidents);
+    const sources = stored.map(({ explanation }) => explanation);
+    return withKeyNames(withStoredFindings(analysis, stored, incidents), facts, sources);
   }
 
   /** Stores what is missing or outdated, newest first. Never rejects. */
@@ -196,7 +200,7 @@ export class PostMortems {
       return null;
     const readAtUnixMs = clock();
     const facts = await gather({ clusterId, ...periodAroundIncident(incident, readAtUnixMs, incidents.list()) });
-    const explanation = explainOneIncident(facts, incident);
+    const explanation = withKeyNames(explainOneIncident(facts, incident), facts);
     const postMortem = { explanation, history: evidenceSeries(facts, explanation) };
     if (this.#isClosed) return postMortem;
     if (toUnixMs === null) return this.#withCauseShared(incident, facts, postMortem);

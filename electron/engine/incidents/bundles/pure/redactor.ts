@@ -6,7 +6,7 @@ import type { StringKind } from '../../../../../cluster-node/shared/contract/com
 import type { BundleRequest } from '../../../../contract/incidents/bundle.ts';
 import { withoutSecrets } from '../../../state/audit/pure/secrets.ts';
 import { addressReplacer, hostNameIn } from './addresses.ts';
-import { mapDeclaredStrings, WITHHELD } from './declared-strings.ts';
+import { mapDeclaredStrings, WITHHELD } from '../../../../shared/declared-strings.ts';
 import { placeholders, wordPattern } from './placeholders.ts';
 
 export type RedactionOptions = Pick<BundleRequest, 'keyNames' | 'replaceAddresses'>;

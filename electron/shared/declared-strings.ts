@@ -1,6 +1,6 @@
 /** Replaces the strings of a value according to the kinds that its schema declares. */
 import * as z from 'zod';
-import { type StringKind, stringKindOf } from '../../../../../cluster-node/shared/contract/common/string-kinds.ts';
+import { type StringKind, stringKindOf } from '../../cluster-node/shared/contract/common/string-kinds.ts';
 
 export const WITHHELD = '[withheld]';
 
