@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { CallContext } from '../engine/state/computer/person.ts';
 import { RPC_SUBPROTOCOL } from '../shared/browser-session.ts';
-import { MAX_RPC_MESSAGE_BYTES } from './rpc-client.ts';
+import { RPC_SOCKET_OPTIONS } from './rpc-client.ts';
 import type { SignIns } from './sign-ins.ts';
 import { type ConsoleSite, hasOwnHost, hasOwnOrigin } from './site.ts';
 
@@ -28,7 +28,7 @@ export class BrowserSockets {
   readonly #deps: BrowserSocketsDeps;
   readonly #server = new WebSocketServer({
     noServer: true,
-    maxPayload: MAX_RPC_MESSAGE_BYTES,
+    ...RPC_SOCKET_OPTIONS,
     handleProtocols: () => RPC_SUBPROTOCOL,
   });
 

@@ -8,6 +8,12 @@ import type { CallContext } from '../engine/state/computer/person.ts';
 /** The largest message from a client is an imported value of 10 MiB in base64. */
 export const MAX_RPC_MESSAGE_BYTES = 16 << 20;
 
+/**
+ * The options of a WebSocket server for the contract. A connection gets one message per turn of the event loop. Otherwise
+ * a burst of calls would all run before anybody else's, and before the first unread response could hold back the rest.
+ */
+export const RPC_SOCKET_OPTIONS = { maxPayload: MAX_RPC_MESSAGE_BYTES, allowSynchronousEvents: false } as const;
+
 /** Streams wait for a client, but responses do not. A client that has left this much unread is disconnected. */
 const MAX_UNSENT_BYTES = 64 << 20;
 

@@ -6,7 +6,7 @@ import type { Engine } from '../engine/engine.ts';
 import { type EngineCaller, engineCallerSchema } from '../engine/state/computer/caller.ts';
 import { ownerPerson } from '../engine/state/computer/person.ts';
 import { failedCallError } from '../engine/state/failures/failed-calls.ts';
-import { createRpcHandler, MAX_RPC_MESSAGE_BYTES, serveRpcClient } from './rpc-client.ts';
+import { createRpcHandler, RPC_SOCKET_OPTIONS, serveRpcClient } from './rpc-client.ts';
 import { createSignInRouter } from './sign-in-calls.ts';
 import {
   CONSOLE_ADDRESS_PATH,
@@ -43,7 +43,7 @@ export function createEngineSocketHandler(
   const signIns = createRpcHandler(createSignInRouter(people));
   const refuse = () => Promise.reject(failedCallError(otherVersionError(stateDir)));
   const admitted = new WeakMap<Socket, EngineCaller>();
-  const sockets = new WebSocketServer({ server, maxPayload: MAX_RPC_MESSAGE_BYTES });
+  const sockets = new WebSocketServer({ server, ...RPC_SOCKET_OPTIONS });
   sockets.on('headers', (headers) =>
     headers.push(`${VERSION_HEADER}: ${OWN_VERSION}`, `${ENGINE_OWNER_HEADER}: ${isOfCommand ? 'command' : 'console'}`),
   );

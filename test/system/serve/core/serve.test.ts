@@ -18,6 +18,7 @@ import { openEngineSocket } from '../../../../electron/serve/socket-server.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'synod-serve-'));
 let server: ConsoleServer;
+let chartsComputed = 0;
 let nowUnixMs = 1_000_000;
 
 beforeAll(async () => {
@@ -25,7 +26,11 @@ beforeAll(async () => {
   mkdirSync(appDir);
   writeFileSync(join(appDir, 'index.html'), '<!doctype html><title>Synod</title>');
   writeFileSync(join(folder, 'secret.txt'), 'not for the browser');
-  const router = { ping: os.handler(() => 'pong'), large: os.handler(() => 'x'.repeat(4 << 20)) };
+  const chart = os.handler(async function* () {
+    chartsComputed++;
+    yield 'x'.repeat(4 << 20);
+  });
+  const router = { chart, ping: os.handler(() => 'pong'), large: os.handler(() => 'x'.repeat(4 << 20)) };
   const people = new People({ path: join(folder, 'people.json'), audit: {} as never, clock: () => nowUnixMs });
   server = await serveConsole({
     engine: { router, people } as never,
@@ -278,7 +283,7 @@ describe('a browser that stops reading', () => {
     const socket = new WebSocket(`${origin.replace('http', 'ws')}/rpc`, ['synod', await logIn()], { origin });
     await once(socket, 'open');
     const link = new RPCLink({ websocket: socket as unknown as globalThis.WebSocket });
-    return { socket, client: createORPCClient<Record<'ping' | 'large', () => Promise<string>>>(link) };
+    return { socket, client: createORPCClient<Record<'ping' | 'large' | 'chart', () => Promise<string>>>(link) };
   }
 
   it('is disconnected before its unread responses fill the memory, and delays nobody', async () => {
@@ -293,6 +298,17 @@ describe('a browser that stops reading', () => {
     }, 30_000);
     expect(await Promise.all(answers)).toContain(null);
     other.socket.close();
+  });
+
+  it('makes the engine compute only what fits into the buffers, even for a burst of streams', async () => {
+    const [stalled, other] = [await connected(), await connected()];
+    stalled.socket.pause();
+    const opened = Promise.allSettled(Array.from({ length: 50 }, () => stalled.client.chart()));
+    for (let calls = 0; calls < 100; calls++) await other.client.ping();
+    expect(chartsComputed).toBeGreaterThan(0);
+    expect(chartsComputed).toBeLessThan(10);
+    for (const { socket } of [stalled, other]) socket.terminate();
+    await opened;
   });
 
   it('is disconnected after two unanswered pings, unlike an idle one', async ({ onTestFinished }) => {
