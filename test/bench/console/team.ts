@@ -81,10 +81,13 @@ async function compare(bench: Bench, consoles: number): Promise<void> {
   stalled.socket.pause();
   // Enough unread data to fill the system's buffers, which would otherwise hide the stall.
   const charts = { keys: seriesOf(bench.cluster), windowMs: 3_600_000 };
-  for (let at = 0; at < 100; at++) stalled.client.history.live(charts).catch(() => undefined);
-  await sleep(POLL_MS);
+  for (let at = 0; at < 10; at++) {
+    stalled.client.history.live(charts).catch(() => undefined);
+    await sleep(1000);
+  }
   const beside = await measure(bench, probe);
 
+  if (beside.unreadKB === 0) throw new Error('the stalled console has not filled the buffers');
   const lost = tabs.filter(({ socket }) => socket.readyState !== socket.OPEN).length;
   for (const { socket } of [probe, stalled, ...tabs]) socket.terminate();
   process.stdout.write(`${JSON.stringify({ consoles, alone, shared, besideStalled: beside }, null, 2)}\n`);
