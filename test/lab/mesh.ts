@@ -50,8 +50,8 @@ export async function leaveMachineNetwork(): Promise<void> {
   assert.fail('this Node.js cannot replace its process');
 }
 
-/** Call `leaveMachineNetwork` first. */
-export async function startMesh(size: number): Promise<Mesh> {
+/** Call `leaveMachineNetwork` first. `delayMs` holds from the first packet; it takes the indexes of two hosts. */
+export async function startMesh(size: number, delayMs: (from: number, to: number) => number): Promise<Mesh> {
   using cleanup = new DisposableStack();
   const folder = mkdtempSync(join(tmpdir(), 'synod-mesh-'));
   const removeFolder = () => rmSync(folder, { recursive: true, force: true });
@@ -64,14 +64,17 @@ export async function startMesh(size: number): Promise<Mesh> {
   const cables = hosts.flatMap((one, at) =>
     hosts.slice(at + 1).map((other) => ({ one, other, folder: join(folder, `${one.address}-${other.address}`) })),
   );
+  const setQuality = async (qualityOf: QualityOf) => {
+    for (const { one, other, folder } of cables)
+      await writeLinkQuality(folder, { out: qualityOf(one, other), in: qualityOf(other, one) });
+  };
+  for (const cable of cables) mkdirSync(cable.folder);
+  await setQuality((from, to) => ({ delayMs: delayMs(hosts.indexOf(from), hosts.indexOf(to)) }));
   for (const cable of cables) await addCable(cable, cleanup);
   const started = cleanup.move();
   return {
     hosts,
-    async setQuality(qualityOf) {
-      for (const { one, other, folder } of cables)
-        await writeLinkQuality(folder, { out: qualityOf(one, other), in: qualityOf(other, one) });
-    },
+    setQuality,
     measureDelays: () => measureDelays(hosts),
     [Symbol.dispose]: () => started.dispose(),
   };
@@ -90,7 +93,6 @@ async function addCable(
   { one, other, folder }: { one: MeshHost; other: MeshHost; folder: string },
   cleanup: DisposableStack,
 ): Promise<void> {
-  mkdirSync(folder);
   const ends = [other.address, one.address, join(folder, 'cable.json'), String(other.pid)];
   await startHelper([...one.startsWith, PYTHON, join(SCRIPTS, 'cable.py'), ...ends], cleanup);
   await run([...one.startsWith, 'ip', '-batch', '-'], { input: connection(one.address, other.address) });

@@ -33,11 +33,9 @@ export async function benchNetwork(args: readonly string[]): Promise<void> {
   await leaveMachineNetwork();
   await buildLoad();
   for (const layout of options.layouts) {
-    using mesh = await startMesh(layout.roundTripsMs.length);
-    const { hosts } = mesh;
-    await mesh.setQuality((from, to) => ({ delayMs: oneWayMs(layout, hosts.indexOf(from), hosts.indexOf(to)) }));
+    using mesh = await startMesh(layout.roundTripsMs.length, (from, to) => oneWayMs(layout, from, to));
     const before = await verifyDelays(mesh, layout);
-    const results = await compare(contestantsOf(options, hosts), options);
+    const results = await compare(contestantsOf(options, mesh.hosts), options);
     const extraMs = Math.max(before, await verifyDelays(mesh, layout));
     const check = `Measured in each direction, a packet took up to ${extraMs.toFixed(2)} ms longer.`;
     process.stdout.write(`\`${layout.name}\`: ${layout.description}. ${check}\n\n${markdownOf(results, rows)}\n`);

@@ -119,7 +119,7 @@ export async function benchFaults(args: readonly string[]): Promise<void> {
   if (roundTripMs > 0) await leaveMachineNetwork();
   await buildLoad();
   process.stderr.write(`seed ${seed}\n`);
-  using mesh = roundTripMs > 0 ? await startMesh(voters) : null;
+  using mesh = roundTripMs > 0 ? await startMesh(voters, () => roundTripMs / 2) : null;
   const kinds = { ...processKinds, ...(mesh && (await prepareLinks(mesh, roundTripMs))) };
   const cluster = await createTestCluster(voters, { snapshotRule }, mesh?.hosts);
   for (const signal of ['SIGINT', 'SIGTERM'] as const)
