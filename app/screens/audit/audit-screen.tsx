@@ -2,12 +2,12 @@
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { Download } from 'lucide-react';
 import { useState } from 'react';
-import type { AuditEntry } from '../../../electron/contract/state/audit.ts';
 import { auditCsv, auditJson } from '../../dialogs/audit/audit-files.ts';
 import { AuditTable } from '../../dialogs/audit/audit-table.tsx';
 import { fleetStore } from '../../live/fleet.ts';
 import { useOperations } from '../../live/operations.ts';
 import { engineCalls, refetchOnChange } from '../../state/calls.ts';
+import { engineNow } from '../../state/clock.ts';
 import { useStore } from '../../state/store.ts';
 import { BusyIndicator } from '../../ui/busy.tsx';
 import { Button } from '../../ui/button.tsx';
@@ -16,11 +16,12 @@ import { FilterField } from '../../ui/filter-field.tsx';
 import { Menu, MenuItem } from '../../ui/menu.tsx';
 import { saveFile } from '../../ui/save-file.ts';
 import { SegmentedControl } from '../../ui/segmented.tsx';
+import { type AuditFilterQuery, type AuditFilterValues, parseAuditFilter } from './audit-filter.ts';
 
 const PAGE = 100;
 /** The engine sends no notification for the operations of other consoles. */
 const REFRESH_MS = 5000;
-const emptyAuditFilter: AuditFilterValues = { search: '', cluster: null, result: null };
+const emptyAuditFilter: AuditFilterValues = { search: '', cluster: null, result: null, who: '', from: '', to: '' };
 
 const results = [
   { value: 'any', label: 'All' },
@@ -30,22 +31,25 @@ const results = [
 ] as const;
 
 export function AuditScreen() {
-  const [wanted, setWanted] = useState<AuditFilterValues>(emptyAuditFilter);
+  // A time such as "-1h" counts from when the filter was changed, so that the query stays the same between renders.
+  const [{ wanted, atUnixMs }, setFilter] = useState({ wanted: emptyAuditFilter, atUnixMs: 0 });
+  const setWanted = (next: AuditFilterValues) => setFilter({ wanted: next, atUnixMs: engineNow() });
+  const { query, problem } = parseAuditFilter(wanted, atUnixMs);
   const [limit, setLimit] = useState(PAGE);
   const occasion = useOperations().map(({ operationId, endedAtUnixMs }) => `${operationId} ${endedAtUnixMs}`);
   const entries = engineCalls.audit.list.queryOptions({
-    input: { ...wanted, limit, isFromCopy: true },
+    input: { ...query, limit, isFromCopy: true },
     placeholderData: keepPreviousData,
     refetchInterval: REFRESH_MS,
   });
   const { data: last = null, error: failure } = useQuery(refetchOnChange(occasion.join(), entries));
-  const isNarrowed = wanted.search !== '' || wanted.cluster !== null || wanted.result !== null;
+  const isNarrowed = Object.values(wanted).some(Boolean);
   return (
     <div className="grid content-start gap-4 px-5 pt-4 pb-8">
       <header className="flex items-start gap-4">
         <h1 className="text-xl font-semibold">Audit</h1>
         <div className="ml-auto">
-          <ExportMenu wanted={wanted} />
+          <ExportMenu query={query} obstacle={problem} />
         </div>
       </header>
       <AuditFilter
@@ -55,6 +59,11 @@ export function AuditScreen() {
           setLimit(PAGE);
         }}
       />
+      {problem && (
+        <p role="alert" className="text-bad">
+          {problem}
+        </p>
+      )}
       <FailureNote failure={failure} />
       {last?.map(
         ({ operationId, gap }) =>
@@ -100,10 +109,10 @@ const formats = {
 };
 
 /** Exports the filtered entries as a file. */
-function ExportMenu({ wanted }: { wanted: AuditFilterValues }) {
+function ExportMenu({ query, obstacle }: { query: AuditFilterQuery; obstacle: string | undefined }) {
   const { error, mutate: save } = useMutation({
     mutationFn: async (format: keyof typeof formats) => {
-      const entries = await engineCalls.audit.list.call({ ...wanted, limit: MAX_ENTRIES });
+      const entries = await engineCalls.audit.list.call({ ...query, limit: MAX_ENTRIES });
       const { type, write } = formats[format];
       saveFile(`synod-audit-${new Date().toISOString().slice(0, 10)}.${format}`, write(entries), type);
     },
@@ -112,7 +121,7 @@ function ExportMenu({ wanted }: { wanted: AuditFilterValues }) {
     <>
       <Menu
         trigger={
-          <Button needsEngine>
+          <Button needsEngine obstacle={obstacle}>
             <Download aria-hidden className="size-4" /> Export
           </Button>
         }
@@ -125,12 +134,7 @@ function ExportMenu({ wanted }: { wanted: AuditFilterValues }) {
   );
 }
 
-interface AuditFilterValues {
-  readonly search: string;
-  /** Name of a cluster. null: all entries, also those without a cluster. */
-  readonly cluster: string | null;
-  readonly result: AuditEntry['result'] | null;
-}
+const TIME_FORMS = 'For example, 14:02, yesterday 14:02, 2026-01-31 14:02 UTC or -1h30m';
 
 function AuditFilter({
   wanted,
@@ -141,11 +145,25 @@ function AuditFilter({
 }) {
   const present = useStore(fleetStore)?.clusters.map(({ name }) => name) ?? [];
   const { data: logged = [] } = useQuery(refetchOnChange(present.join(), engineCalls.audit.clusters.queryOptions()));
+  const field = (name: 'who' | 'from' | 'to', label: string, title: string) => (
+    <input
+      aria-label={label}
+      placeholder={label}
+      title={title}
+      maxLength={300}
+      autoComplete="off"
+      spellCheck={false}
+      className="h-8 w-28 rounded-md border border-edge bg-bg px-2 text-sm placeholder:text-faint"
+      value={wanted[name]}
+      onChange={(event) => onChange({ ...wanted, [name]: event.target.value })}
+    />
+  );
   return (
-    <search className="flex flex-wrap items-center gap-3">
+    <search className="flex flex-wrap items-center gap-2">
       <FilterField
         label="Search names, commands…"
-        className="w-96"
+        placeholder="Names, commands…"
+        className="max-w-96 flex-1 basis-52"
         value={wanted.search}
         onChange={(event) => onChange({ ...wanted, search: event.target.value })}
       />
@@ -160,6 +178,9 @@ function AuditFilter({
           <option key={name}>{name}</option>
         ))}
       </select>
+      {field('who', 'Person', 'The whole name, or its part before the @')}
+      {field('from', 'From time', TIME_FORMS)}
+      {field('to', 'To time', TIME_FORMS)}
       <SegmentedControl
         label="Result"
         value={wanted.result ?? 'any'}

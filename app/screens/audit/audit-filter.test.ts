@@ -1,0 +1,18 @@
+import { expect, it } from 'vitest';
+import { parseAuditFilter } from './audit-filter.ts';
+
+const NOW = Date.UTC(2026, 0, 2, 14, 0);
+const parse = (typed: object) =>
+  parseAuditFilter({ search: '', cluster: null, result: null, who: '', from: '', to: '', ...typed }, NOW);
+
+it('reads a person and a period, of which either end may be missing', () => {
+  expect(parse({ who: ' ann ', from: '-1h' })).toEqual({
+    query: { search: '', cluster: null, result: null, who: 'ann', fromUnixMs: NOW - 3_600_000 },
+  });
+  expect(parse({ to: '2026-01-02 13:30 UTC' }).query).toMatchObject({ who: undefined, toUnixMs: NOW - 1_800_000 });
+});
+
+it('says why a period does not filter as typed', () => {
+  expect(parse({ from: 'noonish' }).problem).toMatch(/^“From time” is ignored/);
+  expect(parse({ from: '-1h', to: '-2h' }).problem).toBe('The period ends before it begins.');
+});
