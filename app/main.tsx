@@ -23,6 +23,7 @@ import { watchWindowActivity } from './state/attention.ts';
 import { queryClient } from './state/calls.ts';
 import { keepEngineConnected } from './state/connection.ts';
 import { desktopBridge } from './state/desktop.ts';
+import { isAllowed, watchPerson } from './state/person.ts';
 import { openSession, sessionHeaders } from './state/session.ts';
 import './ui/theme.css';
 
@@ -46,16 +47,24 @@ function startBundleViewer(): ReactNode {
 }
 
 function startConsole(): ReactNode {
-  reopenLastScreen();
   keepEngineConnected();
-  if (desktopBridge !== null) interceptLinkClicks();
+  if (desktopBridge === null) watchPerson(watchEngine);
+  else {
+    interceptLinkClicks();
+    watchEngine();
+  }
+  return <App />;
+}
+
+/** The screens wait for the fleet, so none of them makes a call before the person's role is known. */
+function watchEngine(): void {
+  reopenLastScreen();
   watchFleet();
   watchOutages();
   watchHostHealths();
-  watchPrompts();
+  if (isAllowed('prompts.watch')) watchPrompts();
   watchIncidents();
-  watchTrialCluster();
-  return <App />;
+  if (isAllowed('lab.load')) watchTrialCluster();
 }
 
 function render(container: HTMLElement, page: ReactNode): void {

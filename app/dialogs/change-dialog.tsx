@@ -8,6 +8,7 @@ import type { Failure } from '../../electron/contract/model/model.ts';
 import { isOperationRunning, useOperation } from '../live/operations.ts';
 import { debouncedQuery } from '../state/calls.ts';
 import { failureOf } from '../state/failure.ts';
+import { isAllowed, type Need } from '../state/person.ts';
 import { BusyIndicator } from '../ui/busy.tsx';
 import type { Button } from '../ui/button.tsx';
 import { Dialog, type DialogButton } from '../ui/dialog.tsx';
@@ -15,7 +16,7 @@ import { FailureNote } from '../ui/failure-note.tsx';
 import { TextField } from '../ui/field.tsx';
 import { Form } from '../ui/form.tsx';
 import { type FormFields, useForm } from '../ui/use-form.ts';
-import { INCOMPLETE_FORM, REFUSED_CHANGE } from '../words/obstacles.ts';
+import { INCOMPLETE_FORM, REFUSED_CHANGE, roleObstacle } from '../words/obstacles.ts';
 import { type ChangeLabel, useChangeMutation } from './background-failures.ts';
 import { setReported, StartedOperationView } from './operation-progress.tsx';
 import { type Answers, areAnswered, type Questions, useAnswers } from './questions.tsx';
@@ -33,6 +34,8 @@ interface Terms extends Questions {
   readonly note?: string;
   /** Why the change cannot run. A preview's `refusals` keep it from running too. */
   readonly obstacle?: string | false;
+  /** If the person's role lacks this, the dialog says so, and neither previews nor runs. */
+  readonly needs?: Need | undefined;
   /** The audit keeps a reason for this change. */
   readonly asksWhy?: boolean;
 }
@@ -134,13 +137,17 @@ export function ChangeDialog<Order, Result, Shown extends AnyPreview = undefined
 
   // A changed request or a new preview needs a new confirmation.
   const subject = JSON.stringify([formId, round, order]);
-  const asked = usePreviewOf(isFormOnly ? null : order, preview, { subject, enabled: isOpenToChange });
+  const asked = usePreviewOf(isFormOnly || !isAllowed(props.needs) ? null : order, preview, {
+    subject,
+    enabled: isOpenToChange,
+  });
   const shown = isOpenToChange ? asked.shown : sending.variables?.shown;
   const terms: Terms = { ...props, ...(shown !== undefined && preview?.terms?.(shown)) };
   const { answers, fields } = useAnswers(terms, subject);
   const isPossible = preview === undefined || (shown !== undefined && !isRefused(shown));
   const obstacle =
     (isRefused(shown) && REFUSED_CHANGE) ||
+    roleObstacle('This change', terms.needs) ||
     terms.obstacle ||
     (order === null && INCOMPLETE_FORM) ||
     (isPossible && !areAnswered(terms, answers) && 'Confirm the change above.');

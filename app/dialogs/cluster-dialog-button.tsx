@@ -1,4 +1,5 @@
 import type { ComponentProps } from 'react';
+import { dialogNeeds } from '../route/needs.ts';
 import { Button } from '../ui/button.tsx';
 import { dialogWrites } from './dialog-writes.ts';
 import { openClusterDialog } from './requests.ts';
@@ -11,5 +12,5 @@ interface Props extends ComponentProps<typeof Button> {
 /** A small button that opens one of a cluster's dialogs. */
 export function ClusterDialogButton({ dialog, clusterId, ...button }: Props) {
   const open = () => openClusterDialog(dialog, clusterId);
-  return <Button needsEngine size="sm" writes={dialogWrites[dialog]} onClick={open} {...button} />;
+  return <Button needs={dialogNeeds[dialog]} size="sm" writes={dialogWrites[dialog]} onClick={open} {...button} />;
 }

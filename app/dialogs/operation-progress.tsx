@@ -5,6 +5,7 @@ import { Check, CircleDashed, CircleHelp, Equal, Loader, Minus, X } from 'lucide
 import { useEffect } from 'react';
 import { formatDuration, pluralizeWithCommas } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { Operation, OperationStep } from '../../electron/contract/model/model.ts';
+import { roleToStop } from '../../electron/contract/state/operations.ts';
 import { isOperationRunning } from '../live/operations.ts';
 import { engineCalls } from '../state/calls.ts';
 import { useNow } from '../state/clock.ts';
@@ -46,7 +47,7 @@ export function OperationProgress({ operation }: { operation: Operation }) {
           {done > 0 && `${pluralizeWithCommas(done, 'step')} done · `}
           {formatDuration(Math.max(0, (operation.endedAtUnixMs ?? now) - operation.startedAtUnixMs))}
         </span>
-        {isOperationRunning(operation) && <StopButton operationId={operation.operationId} />}
+        {isOperationRunning(operation) && <StopButton operation={operation} />}
       </div>
       <OperationProgressBar operation={operation} />
       {operation.outcome !== null && operation.outcome !== operation.failure?.message && (
@@ -76,12 +77,12 @@ export function OperationProgress({ operation }: { operation: Operation }) {
 }
 
 /** The button reports no outcome, because the operation's progress view shows how it ended. */
-function StopButton({ operationId }: { operationId: string }) {
+function StopButton({ operation: { operationId, kind } }: { operation: Operation }) {
   const stop = useMutation(engineCalls.operations.stop.mutationOptions());
   const isAsked = stop.isPending || stop.isSuccess;
   return (
     <Button
-      needsEngine
+      needs={roleToStop(kind)}
       size="sm"
       disabled={isAsked}
       title="Stops the operation at a point from which it can be resumed"

@@ -1,17 +1,25 @@
 /** What a click does for each of the engine's remedies: it opens a preview, a dialog or a screen. */
+import type { ChangeRequest } from '../../electron/contract/change-kinds.ts';
 import type { ClusterView } from '../../electron/contract/model/model.ts';
 import type { Remedy } from '../../electron/contract/model/remedies.ts';
 import { settingTexts } from '../../electron/contract/model/settings.ts';
 import { fleetStore } from '../live/fleet.ts';
 import { linkToKeyChanges, linkToRevokeClientLeases } from '../route/data-places.ts';
 import { navDestinationOf, opensDialog } from '../route/destinations.ts';
+import { dialogNeeds, needOfDestination, tabNeeds } from '../route/needs.ts';
 import { goToRoute } from '../route/router.ts';
+import type { Need } from '../state/person.ts';
 import { goToNavDestination, openChangeDialog, openClientLimitDialog, openStandbyDialog } from './requests.ts';
 
 /** A label that ends in "…" opens a dialog. Nothing is changed before the operator agrees there. */
 export interface RemedyAction {
   readonly label: string;
   readonly run: () => void;
+  readonly needs?: Need | undefined;
+}
+
+export function changeAction(label: string, change: ChangeRequest, verb?: string): RemedyAction {
+  return { label, needs: change, run: () => openChangeDialog(change, verb) };
 }
 
 type Cluster = Pick<ClusterView, 'clusterId' | 'nodes' | 'maintenance'> & Partial<Pick<ClusterView, 'leaving'>>;
@@ -50,6 +58,7 @@ function actionOf(
     if (destination === undefined) return undefined;
     return {
       label: `${label ?? destination.label}${opensDialog(destination) ? '…' : ''}`,
+      needs: needOfDestination(destination),
       run: () => goToNavDestination(destination, clusterId, nodeId),
     };
   };
@@ -70,75 +79,71 @@ function actionOf(
     ...(client && {
       limitClient: {
         label: `${rate === 0 ? 'Block' : 'Limit'} ${client}…`,
+        needs: dialogNeeds.limit,
         run: () => openClientLimitDialog(clusterId, client, rate),
       },
-      unlimitClient: {
-        label: `Remove the limit on ${client}…`,
-        run: () => openChangeDialog({ kind: 'clientUnlimit', clusterId, client }),
-      },
+      unlimitClient: changeAction(`Remove the limit on ${client}…`, { kind: 'clientUnlimit', clusterId, client }),
       revokeLeases: {
         label: `Revoke the leases of ${client}…`,
+        needs: 'leases.revokeBy',
         run: () => location.assign(linkToRevokeClientLeases(clusterId, client)),
       },
     }),
     ...(standby && {
-      promoteStandby: {
-        label: `Promote ${named}…`,
-        run: () => openChangeDialog({ kind: 'standbyPromote', clusterId: standby.clusterId }, 'Promote'),
-      },
+      promoteStandby: changeAction(
+        `Promote ${named}…`,
+        { kind: 'standbyPromote', clusterId: standby.clusterId },
+        'Promote',
+      ),
     }),
     ...(named && {
       createStandby: {
         label: source === undefined ? `Create ${named} again…` : 'Make it a standby…',
+        needs: dialogNeeds.standby,
         run: () => openStandbyDialog({ standby: named, source }),
       },
     }),
     ...(formerSource && {
       exportWrites: {
         label: `Changes in ${named}`,
+        needs: tabNeeds.data,
         run: () => location.assign(linkToKeyChanges(formerSource.clusterId)),
       },
     }),
-    healFaults: { label: 'Heal everything…', run: () => openChangeDialog({ kind: 'healAll', clusterId }) },
-    disarmAlarms: { label: 'Disarm the alarm…', run: () => openChangeDialog({ kind: 'alarmsDisarm', clusterId }) },
-    thawCluster: { label: 'Thaw the cluster…', run: () => openChangeDialog({ kind: 'alarmsDisarm', clusterId }) },
-    keepCluster: {
-      label: "Keep this console's cluster…",
-      run: () => openChangeDialog({ kind: 'clusterKeep', clusterId }, 'Keep'),
-    },
+    healFaults: changeAction('Heal everything…', { kind: 'healAll', clusterId }),
+    disarmAlarms: changeAction('Disarm the alarm…', { kind: 'alarmsDisarm', clusterId }),
+    thawCluster: changeAction('Thaw the cluster…', { kind: 'alarmsDisarm', clusterId }),
+    keepCluster: changeAction("Keep this console's cluster…", { kind: 'clusterKeep', clusterId }, 'Keep'),
     ...(namedHost && {
-      keepClusterOnHost: {
-        label: `Keep the cluster on ${host}…`,
-        run: () => openChangeDialog({ kind: 'clusterKeep', clusterId, hostId: namedHost.hostId }, 'Keep'),
-      },
+      keepClusterOnHost: changeAction(
+        `Keep the cluster on ${host}…`,
+        { kind: 'clusterKeep', clusterId, hostId: namedHost.hostId },
+        'Keep',
+      ),
     }),
-    detachSource: {
-      label: 'Detach the former source…',
-      run: () => openChangeDialog({ kind: 'standbyDetach', clusterId }, 'Detach'),
-    },
-    abandonChange: { label: 'Abandon the change…', run: () => openChangeDialog({ kind: 'abandon', clusterId }) },
-    destroyCluster: {
-      label: 'Destroy the cluster…',
-      run: () => openChangeDialog({ kind: 'clusterDestroy', clusterId }, 'Destroy'),
-    },
+    detachSource: changeAction('Detach the former source…', { kind: 'standbyDetach', clusterId }, 'Detach'),
+    abandonChange: changeAction('Abandon the change…', { kind: 'abandon', clusterId }),
+    destroyCluster: changeAction('Destroy the cluster…', { kind: 'clusterDestroy', clusterId }, 'Destroy'),
     ...(setting && { raiseSetting: toJob(kind, `Raise “${settingTexts[setting].label}”`) }),
     restartCluster: toJob(kind, 'Continue the restart'),
     adoptCluster: {
       label: 'Adopt the cluster again',
+      needs: dialogNeeds.adopt,
       run: () => goToRoute({ screen: 'cluster', clusterId, tab: 'settings' }),
     },
   };
   const node = [...nodes, ...leaving].find((one) => one.name === name);
   const { nodeId = '', hostId = '' } = node ?? {};
   const ofNode: typeof ofCluster = {
-    startNode: { label: `Start ${name}…`, run: () => openChangeDialog({ kind: 'nodeStart', clusterId, nodeId }) },
-    restartNode: { label: `Restart ${name}…`, run: () => openChangeDialog({ kind: 'nodeRestart', clusterId, nodeId }) },
+    startNode: changeAction(`Start ${name}…`, { kind: 'nodeStart', clusterId, nodeId }),
+    restartNode: changeAction(`Restart ${name}…`, { kind: 'nodeRestart', clusterId, nodeId }),
     moveNode: toJob(kind, `Move ${name}`, nodeId),
     replaceNode: toJob(kind, `Replace ${name}`, nodeId),
     replaceWithOtherPorts: toJob(kind, `Replace ${name}`, nodeId),
     removeNode: toJob(kind, `Remove ${name}`, nodeId),
     showLog: {
       label: `Logs of ${name}`,
+      needs: tabNeeds.journal,
       run: () => goToRoute({ screen: 'cluster', clusterId, tab: 'journal', nodeId }),
     },
     showHost: {

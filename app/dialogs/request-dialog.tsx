@@ -10,10 +10,11 @@ import {
   runChange,
 } from '../../electron/contract/change-kinds.ts';
 import type { ChangePreview } from '../../electron/contract/changes/preview.ts';
+import { roleForRisks } from '../../electron/contract/changes/risks.ts';
 import { engine } from '../state/calls.ts';
 import { ChangeDialog, type ChangeDialogProps, type ChangePreviewConfig } from './change-dialog.tsx';
 import { PreviewView } from './preview-view.tsx';
-import { acceptedRisks, buttonFor, questionsAbout, withoutAskedWarnings } from './risks.ts';
+import { acceptedRisks, buttonFor, questionsAbout, withoutAskedWarnings, withoutForbiddenOptions } from './risks.ts';
 
 type Shown<Request extends ChangeRequest> = PreviewOf<Request['kind']> & ChangePreview;
 
@@ -42,6 +43,7 @@ export function RequestDialog<Request extends ChangeRequest, Result = ResultOf<R
       asksWhy
       {...dialog}
       order={request}
+      needs={request ?? undefined}
       {...(preview && { preview: previewConfigOf<Request>(preview, dialog.verb) })}
       run={(previewed, { shown, why, ...answers }) => {
         const accepted = preview ? { risks: acceptedRisks(shown.risks ?? [], answers), consent: shown.consent } : {};
@@ -58,11 +60,11 @@ function previewConfigOf<Request extends ChangeRequest>(
 ): ChangePreviewConfig<Request, Shown<Request>> {
   return {
     ...options,
-    ask: (request, asking) => previewChange(engine, request, asking),
+    ask: async (request, asking) => withoutForbiddenOptions(await previewChange(engine, request, asking)),
     render: (shown) => render(withoutAskedWarnings(shown)),
     terms: (shown) => {
       const { risks = [] } = shown;
-      return { ...questionsAbout(risks), ...buttonFor(risks, verb), ...terms?.(shown) };
+      return { needs: roleForRisks(risks), ...questionsAbout(risks), ...buttonFor(risks, verb), ...terms?.(shown) };
     },
   };
 }

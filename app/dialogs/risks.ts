@@ -1,6 +1,7 @@
 /** How the console presents the risks of a change, and which of them the operator has accepted. */
 import type { ChangePreview } from '../../electron/contract/changes/preview.ts';
-import type { Risk } from '../../electron/contract/changes/risks.ts';
+import { type Risk, roleForRisks } from '../../electron/contract/changes/risks.ts';
+import { isAllowed } from '../state/person.ts';
 import { type Answers, type Checkbox, isTicked, type Questions } from './questions.tsx';
 
 interface Presentation {
@@ -55,6 +56,12 @@ export function withoutAskedWarnings<Preview extends ChangePreview>(preview: Pre
   if (refusals.length > 0) return preview;
   const asked = risks.filter((risk) => risk.kind === 'deletion' || checkboxOf(risk));
   return { ...preview, warnings: warnings.filter((warning) => !asked.some(({ text }) => text === warning)) };
+}
+
+/** Omits the optional risks that the person's role cannot accept. The change then stops if one of them occurs. */
+export function withoutForbiddenOptions<Preview extends ChangePreview>(preview: Preview): Preview {
+  const risks = preview.risks?.filter((risk) => !risk.isPossible || isAllowed(roleForRisks([risk])));
+  return { ...preview, risks };
 }
 
 function checkboxOf({ kind, text, isPossible }: Risk): Checkbox | undefined {

@@ -31,7 +31,7 @@ export const hostTabs = ['overview', 'hardware', 'journal', 'setup'] as const;
 export type HostTab = (typeof hostTabs)[number];
 
 /** Screens without a subject: their address is their name. */
-const plainScreens = ['fleet', 'audit', 'settings', 'about', 'bundle'] as const;
+const plainScreens = ['fleet', 'audit', 'people', 'settings', 'about', 'bundle'] as const;
 
 export type Route =
   | { readonly screen: (typeof plainScreens)[number] }

@@ -11,9 +11,11 @@ import { ClusterScreen } from '../screens/cluster/cluster-screen.tsx';
 import { FleetScreen } from '../screens/fleet/fleet-screen.tsx';
 import { HostScreen } from '../screens/host/host-screen.tsx';
 import { SettingsScreen } from '../screens/settings/settings-screen.tsx';
+import { isAllowed } from '../state/person.ts';
 import { timeZonePreference } from '../state/preferences.ts';
 import { useStore } from '../state/store.ts';
 import { TerminalDock } from '../terminal/terminal-dock.tsx';
+import { PageRoleNote } from '../ui/role-note.tsx';
 import { OpenedRunbookDialog } from '../ui/runbook-link.tsx';
 import { useTransitionValue } from '../ui/use-transition-value.ts';
 import { ConnectionNotice } from './connection-notice.tsx';
@@ -27,6 +29,7 @@ import { PromptDialogs } from './prompt-dialog.tsx';
 import { Sidebar } from './sidebar.tsx';
 
 const IncidentsScreen = lazy(() => import('../screens/incidents/incidents-screen.tsx'));
+const PeopleScreen = lazy(() => import('../screens/people/people-screen.tsx'));
 const BundleScreen = lazy(() => import('../screens/incidents/bundle-screen.tsx'));
 
 export function App() {
@@ -131,5 +134,7 @@ const Screen = memo(function Screen({ route }: { route: Route }) {
       return <IncidentsScreen clusterId={route.clusterId} />;
     case 'audit':
       return <AuditScreen />;
+    case 'people':
+      return isAllowed('people.list') ? <PeopleScreen /> : <PageRoleNote needs="people.list" />;
   }
 });

@@ -3,7 +3,7 @@ import { useStore } from '../state/store.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { shortcutHelpOpen, clusterTabsByShortcut } from './keys.ts';
 
-const keys: readonly (readonly [string, string])[] = [
+const commonKeys: readonly (readonly [string, string])[] = [
   ['Ctrl K', 'search screens and actions (on a Mac: ⌘ K)'],
   ['/', 'go to the filter of this screen'],
   ['g f', 'go to the fleet; g i: incidents; g a: the audit; g p: preferences'],
@@ -14,11 +14,17 @@ const keys: readonly (readonly [string, string])[] = [
   ['Arrow keys', 'in the Faults matrix: move between links; Space selects or deselects a link'],
   ['Arrow keys, Page, Home, End', 'in the Paxos log: move by entry, by page, or to the start or end'],
   ['?', 'show this list'],
-  ...Array.from(clusterTabsByShortcut, ([key, tabs]) => [key, tabs.map(clusterPageName).join('; again: ')] as const),
 ];
 
 export function ShortcutHelp() {
   const open = useStore(shortcutHelpOpen);
+  const keys = [
+    ...commonKeys,
+    ...Array.from(
+      clusterTabsByShortcut(),
+      ([key, tabs]) => [key, tabs.map(clusterPageName).join('; again: ')] as const,
+    ),
+  ];
   return (
     <Dialog
       open={open}

@@ -3,7 +3,8 @@
  * cluster.
  */
 import { fleetStore } from '../live/fleet.ts';
-import { clusterTabs, clusterPageName, parseRoute, type Route } from '../route/route.ts';
+import { allowedClusterTabs } from '../route/needs.ts';
+import { clusterPageName, type ClusterTab, parseRoute, type Route } from '../route/route.ts';
 import { goToRoute } from '../route/router.ts';
 import { createStore } from '../state/store.ts';
 import { canNavigate } from './back-forward.ts';
@@ -11,7 +12,9 @@ import { canNavigate } from './back-forward.ts';
 export const shortcutHelpOpen = createStore(false);
 
 /** The pages of a cluster by the first letter of their name. Pressing a letter again goes to its next page. */
-export const clusterTabsByShortcut = Map.groupBy(clusterTabs, (tab) => clusterPageName(tab).charAt(0).toLowerCase());
+export function clusterTabsByShortcut(): Map<string, ClusterTab[]> {
+  return Map.groupBy(allowedClusterTabs(), (tab) => clusterPageName(tab).charAt(0).toLowerCase());
+}
 
 /** Screens for the key after "g". */
 const places: Readonly<Record<string, Route>> = {
@@ -69,7 +72,7 @@ function onPlainKey(key: string, atMs: number): boolean {
 
 function routeOf(key: string): Route | null {
   const route = parseRoute(location.hash);
-  const tabs = clusterTabsByShortcut.get(key);
+  const tabs = clusterTabsByShortcut().get(key);
   if (tabs !== undefined && route.screen === 'cluster') {
     // If a data key is selected, the shortcut returns to the top of the same page instead of going to the next page.
     const step = tabs.includes(route.tab) && route.key !== undefined ? 0 : 1;

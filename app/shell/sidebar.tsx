@@ -7,6 +7,7 @@ import { useOperations } from '../live/operations.ts';
 import { clusterUrl, formatRoute, type Route } from '../route/route.ts';
 import { engineNow } from '../state/clock.ts';
 import { useEngineConnected } from '../state/connection.ts';
+import { isAllowed, teamMember } from '../state/person.ts';
 import { themePreference } from '../state/preferences.ts';
 import { useStore } from '../state/store.ts';
 import { cn } from '../ui/class-names.ts';
@@ -16,6 +17,7 @@ import { formatTimeZone } from '../words/format.ts';
 import { canNavigate, subscribeToNavigation } from './back-forward.ts';
 import { shortcutHelpOpen } from './keys.ts';
 import { countFailuresAfter } from './results.ts';
+import { SignedIn } from './signed-in.tsx';
 
 export function Sidebar({ route, onSearch }: { route: Route; onSearch: () => void }) {
   const snapshot = useStore(fleetStore);
@@ -89,6 +91,11 @@ export function Sidebar({ route, onSearch }: { route: Route; onSearch: () => voi
       ))}
       {snapshot?.clusters.length === 0 && <p className="px-2.5 py-1 text-xs text-faint">none yet</p>}
       <div className="mt-auto pt-4">
+        {isAllowed('people.list') && (teamMember() !== null || route.screen === 'people') && (
+          <Entry href={formatRoute({ screen: 'people' })} current={route.screen === 'people'}>
+            People
+          </Entry>
+        )}
         <Entry
           href={formatRoute({ screen: 'settings' })}
           current={route.screen === 'settings' || route.screen === 'about'}
@@ -103,6 +110,7 @@ export function Sidebar({ route, onSearch }: { route: Route; onSearch: () => voi
         <ThemeSwitch />
         <IconActionButton icon={Keyboard} label="Keyboard shortcuts (?)" onClick={() => shortcutHelpOpen.set(true)} />
       </div>
+      <SignedIn />
     </nav>
   );
 }

@@ -1,6 +1,7 @@
 import { cva, type VariantProps } from 'class-variance-authority';
 import { type ComponentProps, use } from 'react';
 import { useEngineConnected } from '../state/connection.ts';
+import { isAllowed, type Need } from '../state/person.ts';
 import { cn } from './class-names.ts';
 import { type WriteKind, WriteObstacles } from './write-obstacles.ts';
 
@@ -27,6 +28,7 @@ const variants = cva(
 
 /**
  * `needsEngine`: disabled while the engine does not answer. `obstacle`: disables the button, and says why.
+ * `needs`: the call or change that it leads to. Implies `needsEngine`, and hides the button from a role that lacks it.
  * `writes`: disabled if the cluster on the screen takes no such writes.
  */
 export function Button({
@@ -34,19 +36,22 @@ export function Button({
   size,
   className,
   type = 'button',
-  needsEngine = false,
+  needs,
+  needsEngine = needs !== undefined,
   obstacle,
   writes,
   disabled,
   ...rest
 }: ComponentProps<'button'> &
   VariantProps<typeof variants> & {
+    needs?: Need | undefined;
     needsEngine?: boolean;
     obstacle?: string | false | undefined;
     writes?: WriteKind | undefined;
   }) {
   const reached = useEngineConnected();
   const closed = use(WriteObstacles);
+  if (!isAllowed(needs)) return null;
   const why =
     needsEngine && !reached
       ? "Unavailable because the console's engine does not respond."

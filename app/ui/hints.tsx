@@ -2,7 +2,9 @@
 import type { ReactNode } from 'react';
 import type { Remedy } from '../../electron/contract/model/remedies.ts';
 import { linkToNavDestination, type NavDestination, navDestinationOf } from '../route/destinations.ts';
+import { needOfDestination } from '../route/needs.ts';
 import { clusterTabNames, formatRoute, type HostTab, parseRoute } from '../route/route.ts';
+import { lackedRole, type Need } from '../state/person.ts';
 import { Link } from './link.tsx';
 import { TextWithInlineCode } from './prose.tsx';
 
@@ -38,12 +40,20 @@ export function remedyHints(remedies: readonly Remedy[] = []): ReactNode[] {
   );
 }
 
+function withLackedRole(job: string, need: Need | undefined): string {
+  const role = lackedRole(need);
+  return role === null ? job : `${job} (with the ${role} role)`;
+}
+
 function hintFor({ kind, cluster, host }: Remedy): Hint | undefined {
   // A remedy that names no cluster is about the one on the screen.
   const shown = parseRoute(globalThis.location?.hash ?? '');
   const clusterId = cluster ?? ('clusterId' in shown ? shown.clusterId : undefined);
   const toJob = (job: NavDestination): Hint => ({
-    text: job.label.replace(/^./, (first) => first.toLowerCase()),
+    text: withLackedRole(
+      job.label.replace(/^./, (first) => first.toLowerCase()),
+      needOfDestination(job),
+    ),
     place: job.tab ? clusterTabNames[job.tab].join(' › ') : 'Fleet',
     href: job.tab && !clusterId ? undefined : linkToNavDestination(job, clusterId ?? ''),
   });

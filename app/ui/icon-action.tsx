@@ -1,5 +1,6 @@
 import { Tooltip } from '@base-ui/react/tooltip';
 import type { LucideIcon } from 'lucide-react';
+import { isAllowed, type Need } from '../state/person.ts';
 import { Button } from './button.tsx';
 import type { WriteKind } from './write-obstacles.ts';
 
@@ -9,11 +10,13 @@ export function IconActionButton(props: {
   label: string;
   onClick: () => void;
   disabled?: boolean;
+  needs?: Need;
   needsEngine?: boolean;
   writes?: WriteKind;
   className?: string | undefined;
 }) {
   const { icon: Icon, label, ...button } = props;
+  if (!isAllowed(props.needs)) return null;
   return (
     <Tooltip.Root>
       <Tooltip.Trigger

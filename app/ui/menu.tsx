@@ -9,6 +9,7 @@ import {
   useState,
 } from 'react';
 import { useEngineConnected } from '../state/connection.ts';
+import { isAllowed, type Need } from '../state/person.ts';
 import { cn } from './class-names.ts';
 
 interface MenuProps {
@@ -60,19 +61,23 @@ function BuiltMenu({ trigger, children, request }: MenuProps & { request: MouseE
   );
 }
 
+/** `needs`, `needsEngine`: as for a `Button`. */
 export function MenuItem(props: {
   onClick: () => void;
   disabled?: boolean;
+  needs?: Need;
   needsEngine?: boolean;
   danger?: boolean;
   testId?: string;
   children: ReactNode;
 }) {
+  const { needs, needsEngine = needs !== undefined } = props;
   const reached = useEngineConnected();
+  if (!isAllowed(needs)) return null;
   return (
     <Base.Item
       onClick={props.onClick}
-      disabled={props.disabled === true || (props.needsEngine === true && !reached)}
+      disabled={props.disabled === true || (needsEngine && !reached)}
       data-testid={props.testId}
       className={cn(
         'flex cursor-default items-center gap-2 rounded-md px-2.5 py-1.5 outline-none select-none data-[disabled]:opacity-45 data-[highlighted]:bg-raise',

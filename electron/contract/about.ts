@@ -15,8 +15,12 @@ export const consoleInfoSchema = z.object({
 });
 export type ConsoleInfo = z.infer<typeof consoleInfoSchema>;
 
+/** `isOwner`: the owner of the state directory, who is on no list of people. */
+const signedInPersonSchema = personSchema.unwrap().extend({ isOwner: z.literal(true).optional() });
+export type SignedInPerson = z.infer<typeof signedInPersonSchema>;
+
 export const consoleCalls = {
   about: call({ role: 'viewer', ...ownData }).output(consoleInfoSchema),
   /** Who makes this call. */
-  me: call({ role: 'viewer', ...ownData }).output(personSchema),
+  me: call({ role: 'viewer', ...ownData }).output(signedInPersonSchema),
 };

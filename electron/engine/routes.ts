@@ -7,7 +7,7 @@ import { fleetCalls } from '../contract/fleet.ts';
 import type { ClusterRecordSyncer } from './changes/sharing/adoption/follower.ts';
 import type { LiveFleet } from './live-fleet.ts';
 import type { roleGate } from './role-gate.ts';
-import { type CallContext, currentPerson } from './state/computer/person.ts';
+import { type CallContext, currentPerson, ownerPerson } from './state/computer/person.ts';
 import { failureMiddleware } from './state/failures/failed-calls.ts';
 import { requireRole } from './state/failures/role-needed.ts';
 import type { FleetStore } from './state/store/store.ts';
@@ -38,7 +38,11 @@ export function consoleHandlers(about: ConsoleInfo) {
   const os = implement(consoleCalls);
   return os.router({
     about: os.about.handler(() => about),
-    me: os.me.handler(() => requireRole(currentPerson(), 'viewer')),
+    me: os.me.handler(() => {
+      const person = requireRole(currentPerson(), 'viewer');
+      const owner = ownerPerson();
+      return person.name === owner.name && person.role === owner.role ? { ...person, isOwner: true as const } : person;
+    }),
   });
 }
 

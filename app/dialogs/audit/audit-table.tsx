@@ -106,7 +106,7 @@ function UndoButton({ operation }: { operation: Operation }) {
   const undo = undoActionFor(operation, useCluster(operation.clusterId ?? ''));
   return (
     undo && (
-      <Button needsEngine size="sm" onClick={() => openChangeDialog(undo.action)}>
+      <Button needs={undo.action} size="sm" onClick={() => openChangeDialog(undo.action)}>
         {undo.label}…
       </Button>
     )

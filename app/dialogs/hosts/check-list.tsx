@@ -10,6 +10,7 @@ import { cn } from '../../ui/class-names.ts';
 import { Collapsible } from '../../ui/collapsible.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextWithInlineCode } from '../../ui/prose.tsx';
+import { RoleNote } from '../../ui/role-note.tsx';
 import { OperationProgress } from '../operation-progress.tsx';
 
 export const hostCheckVerdictStyles = {
@@ -69,8 +70,9 @@ function CheckFixView(props: { hostId: string; check: string; fix: HostCheckFix;
         <Lines label="Commands, run as root" lines={fix.commands} />
         <Lines label="To undo" lines={fix.undo} />
         <FailureNote failure={fixing.error} />
+        <RoleNote what="Running these commands" needs="hostFix" />
         {operation === null ? (
-          <Button needsEngine size="sm" className="justify-self-start" disabled={fixing.isPending} onClick={run}>
+          <Button needs="hostFix" size="sm" className="justify-self-start" disabled={fixing.isPending} onClick={run}>
             Run these commands
           </Button>
         ) : (

@@ -4,11 +4,13 @@ import { Fingerprint, KeyRound } from 'lucide-react';
 import { useState } from 'react';
 import type { HostView } from '../../../electron/contract/model/model.ts';
 import { engineCalls } from '../../state/calls.ts';
+import { isAllowed } from '../../state/person.ts';
 import { Button } from '../../ui/button.tsx';
 import { HostReachability } from '../../ui/condition.tsx';
 import { FailureNote } from '../../ui/failure-note.tsx';
 import { TextField } from '../../ui/field.tsx';
 import { Form } from '../../ui/form.tsx';
+import { RoleNote } from '../../ui/role-note.tsx';
 import { loginProblemOf } from '../../words/login-problem.ts';
 
 export function HostLoginPrompt({ host }: { host: HostView }) {
@@ -18,7 +20,7 @@ export function HostLoginPrompt({ host }: { host: HostView }) {
   const { state, offeredKey, failure: why } = host.reachability;
 
   const { hostId } = host;
-  const takesSecret = state === 'authFailed' && loginProblemOf(why).takesSecret;
+  const takesSecret = state === 'authFailed' && loginProblemOf(why).takesSecret && isAllowed('hosts.provideSecret');
   return (
     <>
       <FailureNote failure={logIn.error ?? trust.error} />
@@ -39,13 +41,14 @@ export function HostLoginPrompt({ host }: { host: HostView }) {
             {offeredKey.keyType} {offeredKey.fingerprint}
           </p>
           <Button
-            needsEngine
+            needs="hosts.trustKey"
             variant="primary"
             disabled={trust.isPending}
             onClick={() => trust.mutate({ hostId, fingerprint: offeredKey.fingerprint })}
           >
             The keys match: trust this key
           </Button>
+          <RoleNote what="Trusting a key" needs="hosts.trustKey" />
         </section>
       )}
       {['hostKeyChanged', 'unreachable', 'authFailed'].includes(state) && !takesSecret && <FailureNote failure={why} />}

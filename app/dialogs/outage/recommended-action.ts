@@ -4,8 +4,7 @@ import { formatList } from '../../../cluster-node/shared/contract/common/wording
 import { type ClusterView, mayBeActiveFault, type Operation } from '../../../electron/contract/model/model.ts';
 import type { Remedy } from '../../../electron/contract/model/remedies.ts';
 import { goToRoute } from '../../route/router.ts';
-import { type RemedyAction, remedyActionsOf } from '../remedy-actions.ts';
-import { openChangeDialog } from '../requests.ts';
+import { changeAction, type RemedyAction, remedyActionsOf } from '../remedy-actions.ts';
 import { isTrialClusterDown } from './restart-trial.tsx';
 
 type MarkedAction = RemedyAction & { readonly testId: string };
@@ -143,7 +142,7 @@ function marked(remedies: readonly Remedy[], cluster: ClusterView): MarkedAction
     cluster,
   ).map(({ kind, ...action }) =>
     kind === 'startNode' && toStart.length > 1
-      ? { label, run: () => openChangeDialog({ kind: 'nodesStart', clusterId, nodeIds }), testId: 'outage-end' }
+      ? { ...changeAction(label, { kind: 'nodesStart', clusterId, nodeIds }), testId: 'outage-end' }
       : { ...action, testId: TEST_IDS[kind] ?? 'remedy' },
   );
 }

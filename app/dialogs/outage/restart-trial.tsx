@@ -20,7 +20,7 @@ export function RestartTrialPrompt({ cluster }: { cluster: ClusterView }) {
   const start = () => up.mutate({ hosts: new Set(cluster.nodes.map(({ hostId }) => hostId)).size });
   return (
     <div className="grid gap-2">
-      <Button needsEngine variant="primary" size="sm" data-testid="restart-trial" onClick={start}>
+      <Button needs="lab.up" variant="primary" size="sm" data-testid="restart-trial" onClick={start}>
         <Play aria-hidden className="size-3.5" /> Start the trial hosts
       </Button>
       <FailureNote failure={up.error} />

@@ -1,6 +1,7 @@
 /** The step that a cluster's header recommends. The page of its open incident shows the same step. */
 import { useMutation } from '@tanstack/react-query';
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
+import { roleToStop } from '../../../electron/contract/state/operations.ts';
 import { fleetStore } from '../../live/fleet.ts';
 import { isOperationRunning } from '../../live/operations.ts';
 import { engineCalls } from '../../state/calls.ts';
@@ -25,6 +26,7 @@ export function useRecommendedAction(
   const isStopping = drill.isStopping === true || (stop.variables?.operationId === operationId && !stop.isError);
   const stopping = {
     label: isStopping ? 'Stopping the drill…' : 'Stop the drill',
+    needs: roleToStop(drill.kind),
     run: () => stop.mutate({ operationId }),
     testId: 'drill-stop',
   };

@@ -3,9 +3,12 @@ import { useEffect, useMemo } from 'react';
 import { type ClusterView, mayBeActiveFault } from '../../../electron/contract/model/model.ts';
 import { useCluster } from '../../live/fleet.ts';
 import { useOperations } from '../../live/operations.ts';
-import { type ClusterRoute, type ClusterTab, clusterTabs, formatRoute, clusterTabNames } from '../../route/route.ts';
+import { allowedClusterTabs, tabNeeds } from '../../route/needs.ts';
+import { type ClusterRoute, type ClusterTab, formatRoute, clusterTabNames } from '../../route/route.ts';
 import { useLinkKeepingPeriod } from '../../route/router.ts';
+import { isAllowed } from '../../state/person.ts';
 import { NotFound } from '../../ui/not-found.tsx';
+import { PageRoleNote } from '../../ui/role-note.tsx';
 import { SubTabs } from '../../ui/segmented.tsx';
 import { TabLink } from '../../ui/tab-link.tsx';
 import { WriteObstacles, writeObstaclesOf } from '../../ui/write-obstacles.ts';
@@ -28,9 +31,9 @@ import { ClusterStatusHeader } from './status/status-band.tsx';
 import { ClusterUpgradeScreen } from './upgrade-screen.tsx';
 
 const sectionsOf = (tab: ClusterTab) =>
-  clusterTabs.filter((each) => clusterTabNames[each][0] === clusterTabNames[tab][0]);
+  allowedClusterTabs().filter((each) => clusterTabNames[each][0] === clusterTabNames[tab][0]);
 /** A tab opens its first section. */
-const firstSections = clusterTabs.filter((tab) => sectionsOf(tab)[0] === tab);
+const firstSections = () => allowedClusterTabs().filter((tab) => sectionsOf(tab)[0] === tab);
 
 export function ClusterScreen({ route }: { route: ClusterRoute }) {
   const { clusterId } = route;
@@ -54,7 +57,7 @@ export function ClusterScreen({ route }: { route: ClusterRoute }) {
 }
 
 function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute }) {
-  const { clusterId, tab, slot = null, nodeId = null } = route;
+  const { clusterId, tab } = route;
   const holding = cluster.faults.filter(mayBeActiveFault);
   const linkAtTime = useLinkKeepingPeriod();
   const linkTo = (to: ClusterTab) => linkAtTime({ screen: 'cluster', clusterId, tab: to });
@@ -68,7 +71,7 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
           aria-label={`Screens of ${cluster.name}`}
           className="flex items-end gap-x-5 whitespace-nowrap max-[1099px]:gap-x-3"
         >
-          {firstSections.map((each) => (
+          {firstSections().map((each) => (
             <TabLink key={each} href={linkTo(each)} isCurrent={sections.includes(each)}>
               {clusterTabNames[each][0]}
               {each === 'faults' && holding.length > 0 && <span className="text-fault"> · {holding.length}</span>}
@@ -87,21 +90,34 @@ function Screen({ cluster, route }: { cluster: ClusterView; route: ClusterRoute 
             }))}
           />
         )}
-        {tab === 'overview' && <ClusterOverviewTab cluster={cluster} />}
-        {tab === 'clients' && <ClientsTab key={clusterId} cluster={cluster} />}
-        {tab === 'nodes' && <NodesTab cluster={cluster} />}
-        {tab === 'charts' && <LazyClusterCharts cluster={cluster} />}
-        {tab === 'charts' && <ClusterEvents clusterId={clusterId} />}
-        {tab === 'log' && <PaxosLogTab key={clusterId} cluster={cluster} chosen={slot} />}
-        {tab === 'data' && <DataTab key={clusterId} cluster={cluster} />}
-        {tab === 'journal' && <JournalTab cluster={cluster} only={nodeId} />}
-        {tab === 'faults' && <FaultsTab cluster={cluster} />}
-        {tab === 'drills' && <DrillsTab cluster={cluster} />}
-        {tab === 'backups' && <BackupsTab cluster={cluster} />}
-        {tab === 'alerts' && <AlertsCard cluster={cluster} />}
-        {tab === 'access' && <AccessTab key={clusterId} cluster={cluster} />}
-        {tab === 'settings' && <SettingsTab cluster={cluster} />}
+        {isAllowed(tabNeeds[tab]) ? (
+          <TabContent cluster={cluster} route={route} />
+        ) : (
+          <PageRoleNote needs={tabNeeds[tab]} />
+        )}
       </div>
     </WriteObstacles>
+  );
+}
+
+function TabContent({ cluster, route }: { cluster: ClusterView; route: ClusterRoute }) {
+  const { clusterId, tab, slot = null, nodeId = null } = route;
+  return (
+    <>
+      {tab === 'overview' && <ClusterOverviewTab cluster={cluster} />}
+      {tab === 'clients' && <ClientsTab key={clusterId} cluster={cluster} />}
+      {tab === 'nodes' && <NodesTab cluster={cluster} />}
+      {tab === 'charts' && <LazyClusterCharts cluster={cluster} />}
+      {tab === 'charts' && <ClusterEvents clusterId={clusterId} />}
+      {tab === 'log' && <PaxosLogTab key={clusterId} cluster={cluster} chosen={slot} />}
+      {tab === 'data' && <DataTab key={clusterId} cluster={cluster} />}
+      {tab === 'journal' && <JournalTab cluster={cluster} only={nodeId} />}
+      {tab === 'faults' && <FaultsTab cluster={cluster} />}
+      {tab === 'drills' && <DrillsTab cluster={cluster} />}
+      {tab === 'backups' && <BackupsTab cluster={cluster} />}
+      {tab === 'alerts' && <AlertsCard cluster={cluster} />}
+      {tab === 'access' && <AccessTab key={clusterId} cluster={cluster} />}
+      {tab === 'settings' && <SettingsTab cluster={cluster} />}
+    </>
   );
 }

@@ -10,11 +10,14 @@ import { openDialog, useCurrentDialog } from '../../dialogs/requests.ts';
 import { fleetStore, useHosts } from '../../live/fleet.ts';
 import { isOperationRunning } from '../../live/operations.ts';
 import { navDestinations, type FleetDialogKind } from '../../route/destinations.ts';
+import { dialogNeeds } from '../../route/needs.ts';
 import { engineCalls } from '../../state/calls.ts';
+import { isAllowed } from '../../state/person.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { Card } from '../../ui/card.tsx';
 import { Menu, MenuItem } from '../../ui/menu.tsx';
+import { RoleNote } from '../../ui/role-note.tsx';
 import { AddHostDialog } from './add-host-dialog.tsx';
 import { CaListDialog } from './cas-dialog.tsx';
 import { CheckHostsDialog } from './check-hosts-dialog.tsx';
@@ -45,20 +48,22 @@ export function FleetScreen() {
   if (snapshot === null) return null;
   const running = snapshot.operations.filter((each) => isOperationRunning(each) && provisioning.has(each.kind));
   const empty = snapshot.hosts.length === 0 && snapshot.clusters.length === 0;
+  const lacksCluster = snapshot.clusters.length === 0 && running.length === 0;
+  const showsFirstSteps = lacksCluster && isAllowed(dialogNeeds.createCluster);
   return (
     <div className="grid content-start gap-4 px-5 pt-4 pb-8">
       <header className="flex items-center gap-2">
         <h1 className="mr-auto text-xl font-semibold">Fleet</h1>
         {/* Until there is a cluster, the first steps below have these buttons. */}
-        {(snapshot.clusters.length > 0 || running.length > 0) && (
+        {!lacksCluster && (
           <>
-            <Button needsEngine onClick={() => open('checkHosts')}>
+            <Button needs={dialogNeeds.checkHosts} onClick={() => open('checkHosts')}>
               Check hosts
             </Button>
-            <Button needsEngine onClick={() => open('addHost')}>
+            <Button needs={dialogNeeds.addHost} onClick={() => open('addHost')}>
               Add host
             </Button>
-            <Button needsEngine variant="primary" onClick={() => open('createCluster')}>
+            <Button needs={dialogNeeds.createCluster} variant="primary" onClick={() => open('createCluster')}>
               Create cluster
             </Button>
           </>
@@ -70,12 +75,11 @@ export function FleetScreen() {
           <OperationProgress operation={operation} />
         </Card>
       ))}
-      {empty && running.length === 0 && (
+      {lacksCluster && <RoleNote what="There is no cluster yet. Creating one" needs={dialogNeeds.createCluster} />}
+      {showsFirstSteps && empty && (
         <EmptyFleet onAddHost={() => open('addHost')} onImport={() => open('importHosts')} />
       )}
-      {!empty && snapshot.clusters.length === 0 && running.length === 0 && (
-        <FirstClusterSteps hosts={snapshot.hosts} onOpen={open} />
-      )}
+      {showsFirstSteps && !empty && <FirstClusterSteps hosts={snapshot.hosts} onOpen={open} />}
       {snapshot.clusters.length > 0 && (
         <section aria-label="Clusters" className="grid grid-cols-[repeat(auto-fit,minmax(360px,1fr))] gap-3.5">
           {snapshot.clusters.map((cluster) => (
@@ -111,7 +115,9 @@ function FleetMenu() {
   const hasLab = hosts.some((host) => host.origin === 'lab');
   const jobs = navDestinations
     .filter((one) => one.tab === undefined)
-    .filter(({ dialog }) => !FREQUENT.has(dialog) && (hasLab || dialog !== 'stopLab'));
+    .filter(({ dialog }) => !FREQUENT.has(dialog) && (hasLab || dialog !== 'stopLab'))
+    .filter(({ dialog }) => isAllowed(dialogNeeds[dialog]));
+  if (jobs.length === 0) return null;
   return (
     <Menu
       trigger={

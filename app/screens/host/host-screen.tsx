@@ -9,15 +9,18 @@ import { useHosts } from '../../live/fleet.ts';
 import { useHostHealth, useHostHealths } from '../../live/host-health.ts';
 import { isUnsampledHost, lastKnownHostState } from '../../live/last-known.ts';
 import { MaintenanceMark } from '../../live/maintenance.tsx';
+import { tabNeeds } from '../../route/needs.ts';
 import { type HostTab, hostTabs } from '../../route/route.ts';
 import { useLinkKeepingPeriod } from '../../route/router.ts';
 import { useNow } from '../../state/clock.ts';
 import { useEngineConnected } from '../../state/connection.ts';
+import { isAllowed } from '../../state/person.ts';
 import { openTerminal } from '../../terminal/open-terminals.ts';
 import { Button } from '../../ui/button.tsx';
 import { HostHealthIcon, HostReachability } from '../../ui/condition.tsx';
 import { AgeLabel } from '../../ui/figures.tsx';
 import { NotFound } from '../../ui/not-found.tsx';
+import { PageRoleNote } from '../../ui/role-note.tsx';
 import { TabLink } from '../../ui/tab-link.tsx';
 import { HardwareTab } from './hardware/hardware-tab.tsx';
 import { MaintenanceButtons } from './maintenance-buttons.tsx';
@@ -59,7 +62,7 @@ function Screen({ host, health, tab }: { host: HostView; health: HostHealthSumma
         <div className="ml-auto flex shrink-0 gap-2">
           <MaintenanceButtons key={host.hostId} host={host} />
           <Button
-            needsEngine
+            needs="terminals.open"
             data-testid="host-terminal"
             onClick={() => openTerminal({ hostId: host.hostId, host: host.name })}
           >
@@ -68,21 +71,24 @@ function Screen({ host, health, tab }: { host: HostView; health: HostHealthSumma
         </div>
       </header>
       <nav aria-label={`Screens of ${host.name}`} className="flex gap-5 border-b border-line">
-        {hostTabs.map((each) => (
-          <TabLink
-            key={each}
-            href={linkTo({ screen: 'host', hostId: host.hostId, tab: each })}
-            isCurrent={each === tab}
-          >
-            {tabNames[each]}
-          </TabLink>
-        ))}
+        {hostTabs
+          .filter((each) => isAllowed(tabNeeds[each]))
+          .map((each) => (
+            <TabLink
+              key={each}
+              href={linkTo({ screen: 'host', hostId: host.hostId, tab: each })}
+              isCurrent={each === tab}
+            >
+              {tabNames[each]}
+            </TabLink>
+          ))}
       </nav>
       <HostLoginPrompt host={host} />
 
+      <PageRoleNote needs={tabNeeds[tab]} />
       {tab === 'overview' && <HostOverviewTab host={host} health={health} details={details} />}
       {tab === 'hardware' && <HardwareTab host={host} details={details} onAccepted={() => void refetch()} />}
-      {tab === 'journal' && <HostJournal hostId={host.hostId} name={host.name} />}
+      {tab === 'journal' && isAllowed(tabNeeds.journal) && <HostJournal hostId={host.hostId} name={host.name} />}
       {tab === 'setup' && <HostSetupTab host={host} />}
     </div>
   );

@@ -22,17 +22,17 @@ export function MaintenanceButtons({ host }: { host: HostView }) {
   return (
     <>
       {isIn && (
-        <Button needsEngine variant="primary" onClick={() => setDialog('exit')}>
+        <Button needs="maintenanceExit" variant="primary" onClick={() => setDialog('exit')}>
           End maintenance…
         </Button>
       )}
       {host.nodeIds.length > 0 && (
-        <Button needsEngine onClick={() => setDialog('enter')}>
+        <Button needs="maintenanceEnter" onClick={() => setDialog('enter')}>
           {isIn ? 'Extend…' : 'Maintenance…'}
         </Button>
       )}
       {host.origin !== 'lab' && (
-        <Button needsEngine onClick={() => setDialog('reboot')}>
+        <Button needs="hostReboot" onClick={() => setDialog('reboot')}>
           Reboot…
         </Button>
       )}

@@ -20,6 +20,7 @@ export function Advice(props: {
   const logged = members.filter(({ name }) => remedies.some(({ kind, node }) => kind === 'showLog' && node === name));
   const journals = logged.map(({ name, nodeId }) => ({
     label: `Logs of ${name}`,
+    needs: 'incidents.journal' as const,
     run: () => goToQuery({ list: 'journal', node: nodeId }),
   }));
   const others = remedies.filter(({ kind }) => kind !== 'showLog');

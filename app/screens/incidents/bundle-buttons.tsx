@@ -38,7 +38,7 @@ export function ExportBundleButton({ period, name }: { period: ClusterPeriod; na
   const form = useForm({ keyNames: false, replaceAddresses: false });
   return (
     <>
-      <Button needsEngine onClick={() => setOpen(true)}>
+      <Button needs="bundles.export" onClick={() => setOpen(true)}>
         <Download aria-hidden className="size-4" /> Export a bundle
       </Button>
       {open && (

@@ -48,7 +48,7 @@ export function DrillFromIncidentButton({ period, timeZone }: { period: ClusterP
   };
   return (
     <>
-      <Button needsEngine onClick={() => setAsked({ incidentId: incidentIn(period) })}>
+      <Button needs="drills.imitate" onClick={() => setAsked({ incidentId: incidentIn(period) })}>
         <FlaskConical aria-hidden className="size-4" /> Create a drill
       </Button>
       <Dialog

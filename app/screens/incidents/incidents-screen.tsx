@@ -9,12 +9,14 @@ import { fleetStore } from '../../live/fleet.ts';
 import { incidentsStore, markIncidentsRead, countUnreadIncidents } from '../../live/incidents/incidents.ts';
 import { periodQueryParams, fixedPeriodChoice, formatPeriodChoice } from '../../live/period-choice.ts';
 import { linkToKeyChanges } from '../../route/data-places.ts';
+import { tabNeeds } from '../../route/needs.ts';
 import { withQueryChanges, formatRoute } from '../../route/route.ts';
 import { currentRouteQuery, goToRoute, goToQuery, useRoute } from '../../route/router.ts';
 import { engineCalls } from '../../state/calls.ts';
 import { engineNow } from '../../state/clock.ts';
 import { engineConnectionStore } from '../../state/connection.ts';
 import { failureOf } from '../../state/failure.ts';
+import { isAllowed } from '../../state/person.ts';
 import { timeZonePreference } from '../../state/preferences.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
@@ -73,7 +75,7 @@ export default function IncidentsScreen(props: { clusterId: string | undefined }
         )}
         <div className="ml-auto flex items-center gap-2">
           {period && <CopyButton label="Copy a link to this view" text={location.href} />}
-          {period && <ChangesButton period={period} />}
+          {period && isAllowed(tabNeeds.data) && <ChangesButton period={period} />}
           {period && <DrillFromIncidentButton period={{ ...period, ...explained }} timeZone={zone} />}
           {!period && cluster && <Button onClick={() => goToQuery({ last: '5m' })}>Explain the last minutes</Button>}
           {!period && <OpenBundleButton />}
@@ -179,7 +181,9 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
     refetch,
   } = useQuery(engineCalls.incidents.activity.queryOptions({ input: asked, placeholderData: keepPreviousData }));
   const journal = useQuery(
-    engineCalls.incidents.journal.queryOptions({ input: listing === 'journal' ? asked : skipToken }),
+    engineCalls.incidents.journal.queryOptions({
+      input: listing === 'journal' && isAllowed('incidents.journal') ? asked : skipToken,
+    }),
   );
   return (
     <>
@@ -203,8 +207,9 @@ function Inquiry({ period, name, zone }: { period: ClusterPeriod; name: string; 
               ? (journal.data ?? null)
               : { entries: [], missing: [failureOf(journal.error).message] }
           }
+          journalNeeds="incidents.journal"
           beganAtUnixMs={incident?.beganAtUnixMs ?? explanation?.effect?.fromUnixMs}
-          onNotesChanged={() => void refetch()}
+          onNotesChanged={isAllowed('incidents.addNote') ? () => void refetch() : null}
         />
       )}
     </>

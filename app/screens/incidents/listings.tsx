@@ -14,11 +14,13 @@ import { goToQuery } from '../../route/router.ts';
 import { engineCalls, queryClient } from '../../state/calls.ts';
 import { useDerivedFromNow } from '../../state/clock.ts';
 import { failureOf } from '../../state/failure.ts';
+import { isAllowed, type Need } from '../../state/person.ts';
 import { useStore } from '../../state/store.ts';
 import { Button } from '../../ui/button.tsx';
 import { cn } from '../../ui/class-names.ts';
 import { EventIcon, type EventLevel } from '../../ui/event-icon.tsx';
 import { Form } from '../../ui/form.tsx';
+import { RoleNote } from '../../ui/role-note.tsx';
 import { ScrollRegion } from '../../ui/scroll-region.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatClock, formatDay } from '../../words/format.ts';
@@ -31,6 +33,8 @@ interface IncidentListingsProps {
   readonly period: Period;
   /** null: the journal is loading. */
   readonly journal: PeriodJournal | null;
+  /** Missing: the journal is from a bundle. */
+  readonly journalNeeds?: Need;
   /** When the problem began, if there was one. The logs open there. */
   readonly beganAtUnixMs: number | undefined;
   /** null: notes cannot be changed. */
@@ -38,7 +42,7 @@ interface IncidentListingsProps {
 }
 
 export function IncidentListings(props: IncidentListingsProps) {
-  const { activity, period, journal, beganAtUnixMs, onNotesChanged } = props;
+  const { activity, period, journal, journalNeeds, beganAtUnixMs, onNotesChanged } = props;
   const { listing, atUnixMs, nodeId } = useIncidentSelection();
   const [text, setText] = useState('');
 
@@ -114,7 +118,8 @@ export function IncidentListings(props: IncidentListingsProps) {
       </div>
       <MissingBundleData texts={listing === null ? problems : [...problems, ...activity.missing]} />
       {listing === 'events' && <EventList activity={activity} period={period} onRemoveNote={remove} />}
-      {listing === 'journal' && (
+      {listing === 'journal' && <RoleNote what="Reading logs" needs={journalNeeds} />}
+      {listing === 'journal' && isAllowed(journalNeeds) && (
         <PeriodJournalCard key={nodeId} {...{ journal, outline, period, beganAtUnixMs }} only={nodeId} />
       )}
       {listing === 'actions' && (

@@ -19,7 +19,9 @@ import { ChartGrid, TimeChart } from '../../charts/time-chart.tsx';
 import type { ChartSpec } from '../../charts/use-chart.ts';
 import { periodDistanceMs } from '../../live/bundle.ts';
 import { columnsToSampleRows, sampleRowAt, type SampleRow, seriesValueAt } from '../../live/rows.ts';
+import { tabNeeds } from '../../route/needs.ts';
 import { goToQuery, useLinkKeepingPeriod } from '../../route/router.ts';
+import { isAllowed } from '../../state/person.ts';
 import { useStore } from '../../state/store.ts';
 import { Link } from '../../ui/link.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
@@ -115,7 +117,7 @@ function LogLink({ clusterId, members }: Omit<ClusterOutline, 'name'>) {
   const row = sampleRowAt(useShownRecording().rows, useStore(hoveredTime));
   const linkTo = useLinkKeepingPeriod();
   const slot = Math.max(0, ...members.map(({ nodeId }) => seriesValueAt(row, `${nodeId}/decidedUpTo`) ?? 0));
-  if (slot === 0) return null;
+  if (slot === 0 || !isAllowed(tabNeeds.log)) return null;
   return <Link href={linkTo({ screen: 'cluster', clusterId, tab: 'log', slot })}>Paxos log at this time</Link>;
 }
 

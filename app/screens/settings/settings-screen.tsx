@@ -13,6 +13,7 @@ import { formatRoute } from '../../route/route.ts';
 import { engineCalls, refetchOnChange } from '../../state/calls.ts';
 import { engineConnectionStore, useEngineConnected } from '../../state/connection.ts';
 import { failureOf } from '../../state/failure.ts';
+import { isAllowed } from '../../state/person.ts';
 import {
   notificationsPreference,
   type Preference,
@@ -27,6 +28,7 @@ import { TextField } from '../../ui/field.tsx';
 import { UnknownValue } from '../../ui/figures.tsx';
 import { Form } from '../../ui/form.tsx';
 import { Link } from '../../ui/link.tsx';
+import { RoleNote } from '../../ui/role-note.tsx';
 import { SegmentedControl } from '../../ui/segmented.tsx';
 import { formatDateTime } from '../../words/format.ts';
 
@@ -190,16 +192,18 @@ function ThresholdForm({ kept }: { kept: IncidentThresholds }) {
           {...{ name, label, title }}
           {...(name === 'slowFactor' && factorInput)}
           required
+          disabled={!isAllowed('incidents.setThresholds')}
           defaultValue={kept[name]}
           onChange={() => setSaid('')}
         />
       ))}
-      <p className="col-span-3 flex items-center gap-3">
-        <Button needsEngine type="submit" size="sm">
+      <div className="col-span-3 flex items-center gap-3">
+        <RoleNote what="Changing these thresholds" needs="incidents.setThresholds" />
+        <Button needs="incidents.setThresholds" type="submit" size="sm">
           Save thresholds
         </Button>
         <output className="text-xs text-dim">{said}</output>
-      </p>
+      </div>
     </Form>
   );
 }

@@ -6,16 +6,18 @@ import type { ClusterView, HostView } from '../../../electron/contract/model/mod
 import { dialogWrites } from '../../dialogs/dialog-writes.ts';
 import { goToNavDestination, openChangeDialog } from '../../dialogs/requests.ts';
 import { type NavDestination, navDestinations, opensDialog } from '../../route/destinations.ts';
+import { allowedClusterTabs, needOfDestination, tabNeeds } from '../../route/needs.ts';
 import {
   type ClusterTab,
   clusterPageName,
   clusterTabNames,
-  clusterTabs,
   formatRoute,
   type HostTab,
   type Route,
 } from '../../route/route.ts';
 import { goToRoute } from '../../route/router.ts';
+import { desktopBridge } from '../../state/desktop.ts';
+import { isAllowed, type Need } from '../../state/person.ts';
 import { openTerminal } from '../../terminal/open-terminals.ts';
 import { openedRunbook } from '../../ui/runbook-link.tsx';
 import { type WriteKind, writeObstaclesOf } from '../../ui/write-obstacles.ts';
@@ -24,6 +26,8 @@ import type { SearchItem } from './search.ts';
 export interface PaletteEntry extends SearchItem {
   readonly kind: 'go' | 'act';
   readonly run: () => void;
+  /** A role that lacks this does not get the entry. */
+  readonly needs?: Need | undefined;
 }
 
 /** What people call the pages of a cluster, and the things on them. */
@@ -52,7 +56,7 @@ export function paletteEntries(
   { clusters, hosts }: Pick<FleetSnapshot, 'clusters' | 'hosts'>,
   offersOf: OffersLookup,
 ): readonly PaletteEntry[] {
-  return [
+  const all: PaletteEntry[] = [
     go({ screen: 'fleet' }, 'Fleet', 'clusters and hosts', 'home start servers machines'),
     ...clusters.map(({ clusterId, name }) =>
       go({ screen: 'cluster', clusterId, tab: 'overview' }, name, 'overview', tabAliases.overview),
@@ -67,7 +71,7 @@ export function paletteEntries(
     ...clusters
       .filter(({ needsUpgrade }) => !needsUpgrade)
       .flatMap(({ clusterId, name }) =>
-        clusterTabs
+        allowedClusterTabs()
           .slice(1)
           .map((tab) =>
             go(
@@ -89,13 +93,21 @@ export function paletteEntries(
       'theme, time zone, notifications',
       'settings dark light mode timezone utc',
     ),
+    ...(desktopBridge === null ? [peopleEntry] : []),
     go({ screen: 'about' }, 'About Synod', 'version and licences', 'licenses notices copyright'),
     ...listed
       .filter((one) => one.tab === undefined && (hosts.length > 0 || !one.needsHosts))
       .map((one) => job(one, one.label)),
     ...runbookSchema.options.map(runbook),
   ];
+  return all.filter(({ needs }) => isAllowed(needs));
 }
+
+/** Only a served console can be shared. */
+const peopleEntry: PaletteEntry = {
+  ...go({ screen: 'people' }, 'People', 'who may use this console', 'team share invite'),
+  needs: 'people.list',
+};
 
 function ofCluster(cluster: ClusterView, offers: readonly ChangeOffer[]): PaletteEntry[] {
   const { clusterId, name, needsUpgrade } = cluster;
@@ -110,8 +122,10 @@ function ofCluster(cluster: ClusterView, offers: readonly ChangeOffer[]): Palett
 }
 
 function ofHost({ hostId, name }: HostView): PaletteEntry[] {
-  const page = (tab: HostTab, title: string, alias: string) =>
-    go({ screen: 'host', hostId, tab }, `${title} of ${name}`, 'host', alias);
+  const page = (tab: HostTab, title: string, alias: string) => ({
+    ...go({ screen: 'host', hostId, tab }, `${title} of ${name}`, 'host', alias),
+    needs: tabNeeds[tab],
+  });
   const run = () => openTerminal({ hostId, host: name });
   return [
     {
@@ -120,6 +134,7 @@ function ofHost({ hostId, name }: HostView): PaletteEntry[] {
       title: `Terminal on ${name}`,
       about: 'host',
       alias: 'shell ssh console bash',
+      needs: 'terminals.open',
       run,
     },
     { ...page('overview', 'Maintenance', 'drain cordon patch mode end'), id: `maintenance ${hostId}` },
@@ -157,6 +172,7 @@ function act({ request, title, run, targetId, alias }: ChangeOffer, about: strin
     title,
     about,
     alias,
+    needs: request,
     run: () => openChangeDialog(request, run),
     ...strictly,
   };
@@ -172,6 +188,7 @@ function job(destination: NavDestination, title: string, clusterId = ''): Palett
     title,
     about,
     alias,
+    needs: needOfDestination(destination),
     run: () => goToNavDestination(destination, clusterId),
   };
 }

@@ -30,6 +30,7 @@ const onlyInTheConsole: Readonly<Record<string, string>> = {
   'audit.clusters': 'the choices of a filter; the command line takes any name',
   'backups.browse': 'a shell lists folders itself',
   'console.about': 'about the engine behind the window',
+  'console.me': 'who is signed in; a command always acts as the owner',
   'drills.grammar': 'completion in the editor',
   'drills.live': 'charts of a running drill; the command prints its steps',
   'history.faults': 'shades the charts',
@@ -52,11 +53,6 @@ const onlyOnTheCommandLine: Readonly<Record<string, string>> = {
   'history.status': 'the size of the history file; the charts say what is missing',
   'hosts.resolve': 'shows what the SSH configuration says of a name, before the host is added',
   'keys.revisionAt': 'for --at; the console reads at a revision, and lists the time of each',
-  'people.add': 'people have no screen',
-  'people.link': 'people have no screen',
-  'people.list': 'people have no screen',
-  'people.remove': 'people have no screen',
-  'people.setRole': 'people have no screen',
   'probes.settle': 'a command that has just started the engine waits for its first probes',
 };
 

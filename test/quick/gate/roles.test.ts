@@ -149,7 +149,7 @@ it("gives a relayed browser its own role, and the socket's other guests the owne
   const { engine, stateDir } = await startIdleEngine();
   onTestFinished((await openEngineSocket(engine, stateDir)).close);
   const guest = await connectToEngine(stateDir);
-  expect(await guest?.client.console.me()).toMatchObject({ role: 'admin' });
+  expect(await guest?.client.console.me()).toMatchObject({ role: 'admin', isOwner: true });
 
   let person: Person = personWith('operator');
   const server = new WebSocketServer({ port: 0, host: '127.0.0.1' });

@@ -78,7 +78,7 @@ function Authentication({ state: { isEnabled }, onRequest }: AccessCardProps) {
         </p>
       </div>
       <Button
-        needsEngine
+        needs="usersChange"
         size="sm"
         disabled={onRequest === null}
         writes="data"

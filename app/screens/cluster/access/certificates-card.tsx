@@ -9,6 +9,7 @@ import type { TableColumns } from '../../../../electron/contract/basics/table-co
 import { certificateColumns } from '../../../../electron/shared/tables.ts';
 import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx';
 import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
+import { isAllowed } from '../../../state/person.ts';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { UnknownValue } from '../../../ui/figures.tsx';
@@ -70,7 +71,10 @@ function CertificateTable({ cluster }: { cluster: ClusterView }) {
   const { clusterId, keys, certificatesExpireAtUnixMs, nodes } = cluster;
   const occasion = JSON.stringify([keys, certificatesExpireAtUnixMs, nodes.length]);
   const { data = [], error } = useQuery(
-    refetchOnChange(occasion, engineCalls.users.certificates.queryOptions({ input: { clusterId } })),
+    refetchOnChange(
+      occasion,
+      engineCalls.users.certificates.queryOptions({ input: { clusterId }, enabled: isAllowed('users.certificates') }),
+    ),
   );
   if (error !== null) return <FailureNote failure={error} />;
   // A console without the CA key may have no certificate files, but the nodes still report theirs.

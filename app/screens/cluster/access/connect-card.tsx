@@ -14,6 +14,7 @@ import {
 } from '../../../../electron/shared/client-call.ts';
 import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { engineCalls, refetchOnChange, refreshQueries } from '../../../state/calls.ts';
+import { isAllowed } from '../../../state/person.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { CopyButton } from '../../../ui/copy-button.tsx';
@@ -31,15 +32,28 @@ export function ClientConnectionCard({ cluster, onCertificate }: ClientConnectio
   const { clusterId, nodes, keys, settings, lastApplied } = cluster;
   const occasion = JSON.stringify([keys, nodes.map(clientEndpointOf)]);
   const { data, error } = useQuery(
-    refetchOnChange(occasion, engineCalls.clusters.access.queryOptions({ input: { clusterId } })),
+    refetchOnChange(
+      occasion,
+      engineCalls.clusters.access.queryOptions({ input: { clusterId }, enabled: isAllowed('clusters.access') }),
+    ),
   );
-  const { data: state } = useQuery(engineCalls.users.get.queryOptions({ input: { clusterId, asKnownBy: null } }));
-  const { data: certificates } = useQuery(engineCalls.users.certificates.queryOptions({ input: { clusterId } }));
+  const { data: state } = useQuery(
+    engineCalls.users.get.queryOptions({ input: { clusterId, asKnownBy: null }, enabled: isAllowed('users.get') }),
+  );
+  const { data: certificates } = useQuery(
+    engineCalls.users.certificates.queryOptions({ input: { clusterId }, enabled: isAllowed('users.certificates') }),
+  );
   const needsCertificate = (lastApplied?.settings ?? settings)?.clientCertificates === undefined;
   const login = state && certificates ? chooseLogin({ state, certificates, needsCertificate }) : null;
   const endpoints = nodes.map((node) => `https://${clientEndpointOf(node)}`);
   const issue = onCertificate && (
-    <Button needsEngine size="sm" disabled={data === undefined} data-testid="user-certificate" onClick={onCertificate}>
+    <Button
+      needs="clusters.access"
+      size="sm"
+      disabled={data === undefined}
+      data-testid="user-certificate"
+      onClick={onCertificate}
+    >
       User certificate…
     </Button>
   );

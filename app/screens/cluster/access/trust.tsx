@@ -29,7 +29,7 @@ export function CertificateTrustPanel({ cluster }: { cluster: ClusterView }) {
       <div className="flex items-center gap-1.5 border-t border-line py-2">
         <h3 className="mr-auto font-semibold">Trust</h3>
         <Button
-          needsEngine
+          needs="trustChange"
           size="sm"
           writes="service"
           data-testid="client-ca-add"
@@ -38,7 +38,7 @@ export function CertificateTrustPanel({ cluster }: { cluster: ClusterView }) {
           Add a CA…
         </Button>
         <Button
-          needsEngine
+          needs="trustChange"
           size="sm"
           writes="service"
           data-testid="revoke-certificate"
@@ -63,7 +63,7 @@ function TrustList({
 }: ClusterTrust & { onRequest: (request: TrustRequest) => void }) {
   const button = (verb: string, what: string, request: TrustRequest) => (
     <Button
-      needsEngine
+      needs="trustChange"
       size="sm"
       variant="ghost"
       writes="service"

@@ -9,6 +9,7 @@ import {
   accessRightLabels,
   describeKeyScope,
 } from '../../../../electron/contract/keys/user-words.ts';
+import { isAllowed } from '../../../state/person.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FilterField } from '../../../ui/filter-field.tsx';
@@ -27,7 +28,7 @@ const MAX_ROWS = 50;
 
 /** Returns the properties of a button or menu item that asks for a change. */
 const requestControls = (onRequest: AccessCardProps['onRequest']) => (request: AccessChangeDraft) => ({
-  needsEngine: true,
+  needs: 'usersChange' as const,
   disabled: onRequest === null,
   onClick: () => onRequest?.(request),
 });
@@ -57,7 +58,7 @@ export function UsersCard({
           <RowMenu label={`Change the user ${user}`}>
             <MenuItem {...item({ kind: 'userRoles', user })}>Roles…</MenuItem>
             {hasPassword && <MenuItem {...item({ kind: 'userPassword', user })}>New password…</MenuItem>}
-            <MenuItem needsEngine onClick={() => onCertificate(user)}>
+            <MenuItem needs="clusters.access" onClick={() => onCertificate(user)}>
               Issue a certificate…
             </MenuItem>
             <MenuItem danger {...item({ kind: 'userDelete', user })}>
@@ -181,5 +182,5 @@ function RowMenu({ label, children }: { label: string; children: ReactNode }) {
       <EllipsisVertical aria-hidden className="size-4" />
     </Button>
   );
-  return <Menu trigger={trigger}>{children}</Menu>;
+  return isAllowed('usersChange') && <Menu trigger={trigger}>{children}</Menu>;
 }

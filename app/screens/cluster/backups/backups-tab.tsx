@@ -5,12 +5,15 @@ import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
 import { UncheckedPlaces } from '../../../dialogs/backup/place-fields.tsx';
 import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx';
+import { isAllowed } from '../../../state/person.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { IconActionButton } from '../../../ui/icon-action.tsx';
+import { RoleNote } from '../../../ui/role-note.tsx';
 import { Table } from '../../../ui/table.tsx';
 import { formatCount, formatDateTime } from '../../../words/format.ts';
+import { roleObstacle } from '../../../words/obstacles.ts';
 import { BackupDetailsDialog } from './check-dialog.tsx';
 import { RestoreCard } from './restore-card.tsx';
 import { RestoreBackupDialog } from './restore-dialog.tsx';
@@ -22,7 +25,8 @@ export function BackupsTab({ cluster }: { cluster: ClusterView }) {
     <>
       <BackupScheduleCard cluster={cluster} />
       <RestoreCard cluster={cluster} />
-      <BackupList cluster={cluster} />
+      {isAllowed('backups.scheduled') && <BackupList cluster={cluster} />}
+      <RoleNote what="The list of backups" needs="backups.scheduled" />
     </>
   );
 }
@@ -53,7 +57,7 @@ function BackupList({ cluster }: { cluster: ClusterView }) {
               defect ?? (
                 <IconActionButton
                   icon={History}
-                  needsEngine
+                  needs="clusterRestore"
                   writes="data"
                   label="Restore this backup…"
                   onClick={() => setOpen({ dialog: 'restore', file })}
@@ -77,9 +81,9 @@ function columnsOf(onOpen: (file: string) => void): TableColumns<Backup, ReactNo
     taken: ({ file, createdAtUnixMs, defect }) => (
       <button
         type="button"
-        title="Test or save this backup"
+        title={roleObstacle('Testing a backup', 'backups.open') || 'Test or save this backup'}
         className="enabled:text-accent enabled:underline"
-        disabled={defect !== null}
+        disabled={defect !== null || !isAllowed('backups.open')}
         onClick={() => onOpen(file)}
       >
         {formatDateTime(createdAtUnixMs)}

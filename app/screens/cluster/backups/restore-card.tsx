@@ -18,6 +18,7 @@ import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx'
 import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
 import { useDerivedFromNow } from '../../../state/clock.ts';
 import { useEngineConnected } from '../../../state/connection.ts';
+import { isAllowed } from '../../../state/person.ts';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { UnknownValue } from '../../../ui/figures.tsx';
@@ -83,7 +84,7 @@ export function RestoreCard({ cluster }: { cluster: ClusterView }) {
         )}
       </div>
       {periods.length > 0 && <Periods periods={periods} gaps={gaps} />}
-      <SetAsideDataList cluster={cluster} />
+      {isAllowed('restores.setAside') && <SetAsideDataList cluster={cluster} />}
     </Card>
   );
 }

@@ -33,11 +33,11 @@ export function SetAsideDataList({ cluster }: { cluster: ClusterView }) {
       {generations.length > 0 && (
         <div className="mt-3 flex items-center gap-1.5 border-t border-line pt-2">
           <h3 className="mr-auto font-semibold">Data set aside by a restore or recovery</h3>
-          <Button needsEngine size="sm" data-testid="set-aside-save" onClick={() => setOpen('save')}>
+          <Button needs="backups.take" size="sm" data-testid="set-aside-save" onClick={() => setOpen('save')}>
             Save…
           </Button>
           <Button
-            needsEngine
+            needs="setAsideDelete"
             size="sm"
             variant="danger"
             data-testid="set-aside-delete"
@@ -52,6 +52,7 @@ export function SetAsideDataList({ cluster }: { cluster: ClusterView }) {
           <ValueActionRow
             key={generation}
             title={`Generation ${generation}${untilUnixMs === null ? '' : `, until ${formatDateTime(untilUnixMs)}`}`}
+            needs="clusterRestore"
             writes="data"
             verb="Roll back"
             said={`${hasServed ? '' : 'This data comes from a restore that did not finish. '}${formatList(copies.map(({ host, bytes, isFormer }) => `${formatBytes(bytes)} on ${host}${isFormer ? ' (a former member)' : ''}`))}.`}

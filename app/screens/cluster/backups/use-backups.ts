@@ -4,6 +4,7 @@ import { DAY_MS } from '../../../../electron/contract/basics/period.ts';
 import { describeBackupSettings, describeBackupCopies } from '../../../../electron/contract/model/scheduled-backups.ts';
 import { isOperationRunning, useOperations } from '../../../live/operations.ts';
 import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
+import { isAllowed } from '../../../state/person.ts';
 
 /** The polling interval. Backup files may be moved or deleted at any time. */
 const RECHECK_MS = 60_000;
@@ -16,6 +17,7 @@ const MORE_FOR_EACH_DAY_MS = 20_000;
 export function useScheduledBackups({ clusterId, backups }: ClusterView) {
   const options = engineCalls.backups.scheduled.queryOptions({
     input: { clusterId },
+    enabled: isAllowed('backups.scheduled'),
     placeholderData: keepPreviousData,
     refetchInterval: ({ state }) => {
       const loggedMs = (state.data?.periods ?? []).reduce((sum, { from, to }) => sum + to.atUnixMs - from.atUnixMs, 0);
@@ -35,6 +37,7 @@ export function useManualBackups(clusterId: string) {
   const ended = useOperations().find((one) => one.kind === 'clusterBackup' && !isOperationRunning(one));
   const options = engineCalls.backups.list.queryOptions({
     input: { clusterId },
+    enabled: isAllowed('backups.list'),
     placeholderData: keepPreviousData,
     refetchInterval: RECHECK_MS,
   });

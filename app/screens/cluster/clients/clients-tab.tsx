@@ -26,6 +26,7 @@ import { parsePeriodChoice } from '../../../live/period-choice.ts';
 import { useRouteQuery } from '../../../route/router.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { toEngineTime } from '../../../state/clock.ts';
+import { isAllowed } from '../../../state/person.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
@@ -83,7 +84,7 @@ export function ClientsTab({ cluster }: { cluster: ClusterView }) {
       ) : (
         !failure && <BusyIndicator className="surface h-28 justify-center">Loading…</BusyIndicator>
       )}
-      <Sizes clusterId={clusterId} />
+      {isAllowed('clients.sizes') && <Sizes clusterId={clusterId} />}
       <LazyClusterCharts cluster={cluster} only="clients" />
     </>
   );
@@ -246,7 +247,7 @@ function limitButtons({ clients = [] }: ClientReportTable, clusterId: string) {
     const name = clientName(client);
     return (
       <Button
-        needsEngine
+        needs="clientLimit"
         variant="ghost"
         size="sm"
         className="-my-1.5"
@@ -271,7 +272,7 @@ function ActiveLimits({ cluster: { clusterId, nodes, wayOut } }: { cluster: Clus
     <div key={limit.client} className="flex items-center justify-between gap-3 rounded-md bg-warnwash px-3.5 py-1.5">
       <p className="[overflow-wrap:anywhere]">{describeClientLimitEffect(limit)}</p>
       <Button
-        needsEngine
+        needs="clientUnlimit"
         size="sm"
         writes="duties"
         onClick={() => openChangeDialog({ kind: 'clientUnlimit', clusterId, client: limit.client })}

@@ -47,7 +47,7 @@ function Views({ cluster }: { cluster: ClusterView }) {
           <Download aria-hidden className="size-3.5" /> Export…
         </Button>
         <Button
-          needsEngine
+          needs="keys.import"
           size="sm"
           disabled={asKnownBy !== null}
           writes="data"

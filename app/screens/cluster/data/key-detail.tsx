@@ -86,7 +86,7 @@ export function KeyDetail(props: {
         </h2>
         <CopyButton label="Copy the key" text={name} />
         <Button
-          needsEngine
+          needs="keys.put"
           size="sm"
           writes="data"
           disabled={!mayChange || isCut}
@@ -95,7 +95,7 @@ export function KeyDetail(props: {
           <Pencil aria-hidden className="size-3.5" /> Edit
         </Button>
         <Button
-          needsEngine
+          needs="keys.delete"
           size="sm"
           variant="danger"
           writes="data"
@@ -185,7 +185,7 @@ function NotTheLatest(props: { newest: KeyVersion; mayRestore: boolean; onRestor
           : 'This is not the latest version.'}
       </span>
       <Button
-        needsEngine
+        needs="keys.restore"
         size="sm"
         variant="primary"
         writes="data"

@@ -81,7 +81,7 @@ export function KeysToolbar(props: {
         }}
       />
       <Button
-        needsEngine
+        needs="keys.put"
         className="mt-[19px]"
         writes="data"
         disabled={!props.mayChange}

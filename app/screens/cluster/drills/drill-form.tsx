@@ -17,9 +17,10 @@ import { remedyHints } from '../../../ui/hints.tsx';
 import { RefusalsAndWarnings } from '../../../ui/objections.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
 import { Paragraphs } from '../../../ui/prose.tsx';
+import { RoleNote } from '../../../ui/role-note.tsx';
 import { TermList } from '../../../ui/term-list.tsx';
 import type { FormFields } from '../../../ui/use-form.ts';
-import { INCOMPLETE_FORM, UNCHECKED_DRILL } from '../../../words/obstacles.ts';
+import { INCOMPLETE_FORM, roleObstacle, UNCHECKED_DRILL } from '../../../words/obstacles.ts';
 import type { DrillValidation } from './use-check.ts';
 
 /** As typed. "": a random seed; one run. */
@@ -76,7 +77,10 @@ export function DrillForm(props: {
           className="mt-5 max-w-full justify-self-end"
           writes="data"
           data-testid="drill-run"
-          obstacle={!mayRun && (seed === null || runs === null ? INCOMPLETE_FORM : UNCHECKED_DRILL)}
+          obstacle={
+            roleObstacle('This drill', preview?.role) ||
+            (!mayRun && (seed === null || runs === null ? INCOMPLETE_FORM : UNCHECKED_DRILL))
+          }
           onClick={() => setAsking(true)}
         >
           <span className="truncate">Run on {cluster.name}…</span>
@@ -115,6 +119,7 @@ function DrillDialog({
         render: (preview) => <Consequences preview={preview} />,
         terms: (preview) => ({
           title: `Run ${preview.name} on ${name}`,
+          needs: preview.role,
           accept: [
             commandsOf(preview).length > 0 && {
               label: 'Allow these commands',
@@ -188,6 +193,7 @@ function commandsOf(preview: DrillPreview): (readonly [string, string])[] {
 export function DrillPreviewView({ preview }: { preview: DrillPreview }) {
   return (
     <div className="grid gap-2" data-testid="drill-preview">
+      <RoleNote what="Running or saving this drill" needs={preview.role} className="text-xs" />
       {preview.warnings.length > 0 && <p className="text-xs text-warn">{preview.warnings.join(' ')}</p>}
       {preview.refusals.length > 0 && (
         <p className="text-xs text-bad">The drill cannot run now. {preview.refusals.join(' ')}</p>

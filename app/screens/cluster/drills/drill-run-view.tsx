@@ -10,6 +10,7 @@ import { DrillChart } from '../../../charts/drill-picture.tsx';
 import { isOperationRunning, useOperation } from '../../../live/operations.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { toEngineTime, useNow, useNowInSeconds } from '../../../state/clock.ts';
+import { isAllowed } from '../../../state/person.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
@@ -42,7 +43,7 @@ export function DrillRunView(props: {
         </Button>
       )}
       <Button size="sm" onClick={props.onClose}>
-        Back to the library
+        Back to the {isAllowed('drills.list') ? 'library' : 'reports'}
       </Button>
     </span>
   );

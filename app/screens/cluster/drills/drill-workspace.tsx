@@ -12,7 +12,7 @@ import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import type { FormFields } from '../../../ui/use-form.ts';
-import { NOTHING_TO_CHANGE, UNCHECKED_DRILL } from '../../../words/obstacles.ts';
+import { NOTHING_TO_CHANGE, roleObstacle, UNCHECKED_DRILL } from '../../../words/obstacles.ts';
 import { DrillForm, parseDrillSeedFields, type DrillSeedFields } from './drill-form.tsx';
 import { DrillPredictionCard } from './prediction.tsx';
 import { useDrillValidation } from './use-check.ts';
@@ -129,7 +129,13 @@ export function DrillWorkspace(props: {
         variant={isTaken ? 'danger' : isChanged ? 'primary' : 'plain'}
         data-testid="drill-save"
         disabled={save.isPending}
-        obstacle={isChanged ? name === undefined && UNCHECKED_DRILL : NOTHING_TO_CHANGE}
+        obstacle={
+          isChanged
+            ? name === undefined
+              ? UNCHECKED_DRILL
+              : roleObstacle('This drill', check.preview?.role)
+            : NOTHING_TO_CHANGE
+        }
         onClick={() => save.mutate({ text, source: SOURCE, replace: isTaken, seen: getDrillDraft(key)?.base })}
       >
         {isTaken ? `Replace ${name}` : !isChanged && original.isSaved ? 'Saved' : 'Save'}

@@ -13,10 +13,12 @@ import {
 } from '../../../dialogs/drills/series.ts';
 import { isOperationRunning, useOperations } from '../../../live/operations.ts';
 import { engineCalls } from '../../../state/calls.ts';
+import { isAllowed } from '../../../state/person.ts';
 import { useStore } from '../../../state/store.ts';
 import { Button } from '../../../ui/button.tsx';
 import { cn } from '../../../ui/class-names.ts';
 import { FailureNote } from '../../../ui/failure-note.tsx';
+import { RoleNote } from '../../../ui/role-note.tsx';
 import { useForm } from '../../../ui/use-form.ts';
 import { DrillWorkspace } from './drill-workspace.tsx';
 import type { DrillSeedFields } from './drill-form.tsx';
@@ -26,9 +28,14 @@ import { DrillReportDialog } from './report-dialog.tsx';
 
 export function DrillsTab({ cluster }: { cluster: ClusterView }) {
   const { clusterId } = cluster;
-  const { data: library, error, refetch } = useQuery(engineCalls.drills.list.queryOptions());
+  const {
+    data: library,
+    error,
+    refetch,
+  } = useQuery(engineCalls.drills.list.queryOptions({ enabled: isAllowed('drills.list') }));
   // Meanwhile, another window or the command line may have saved or deleted a drill.
   useEffect(() => {
+    if (!isAllowed('drills.list')) return;
     const relist = () => void refetch();
     window.addEventListener('focus', relist);
     return () => window.removeEventListener('focus', relist);
@@ -69,6 +76,7 @@ export function DrillsTab({ cluster }: { cluster: ClusterView }) {
           {series && <SeriesLine clusterId={clusterId} series={series} />}
         </DrillRunView>
       )}
+      {followedId === null && <RoleNote what="Running a drill" needs="drills.run" />}
       {followedId === null && library && (
         <div className="grid grid-cols-[19rem_minmax(0,1fr)] items-start gap-3.5">
           <DrillLibrary drills={library} changed={[...changed.keys()]} opened={key} />

@@ -3,6 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import type { RenderedDrillReport, DrillReport } from '../../../../electron/contract/drills/drills.ts';
 import { DrillChart } from '../../../charts/drill-picture.tsx';
 import { engineCalls } from '../../../state/calls.ts';
+import { isAllowed } from '../../../state/person.ts';
 import { Dialog } from '../../../ui/dialog.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { Paragraphs } from '../../../ui/prose.tsx';
@@ -36,7 +37,11 @@ export function DrillReportDialog(props: {
       }
       buttons={
         value && [
-          { label: 'Repeat with this seed…', isAside: true, onClick: () => props.onRepeat(value.report) },
+          isAllowed('drills.run') && {
+            label: 'Repeat with this seed…',
+            isAside: true,
+            onClick: () => props.onRepeat(value.report),
+          },
           {
             label: 'Save as JSON',
             onClick: () => saveFile(`${file}.json`, JSON.stringify(report, null, 2), 'application/json'),

@@ -52,7 +52,7 @@ function Fault({ fault, cluster }: { fault: FaultView; cluster: ClusterView }) {
             )}
             {cluster.faults.filter(mayBeActiveFault).length > 1 && (
               <Button
-                needsEngine
+                needs="heal"
                 variant="fault"
                 size="sm"
                 disabled={fault.state === 'healing'}

@@ -108,7 +108,7 @@ export function NodeConnectivityCard({ cluster }: { cluster: ClusterView }) {
       )}
       {health.remedies?.some(({ kind }) => kind === 'unwatchPorts') && (
         <Button
-          needsEngine
+          needs="probes.unwatch"
           className="mt-2"
           title="For client ports that you blocked on purpose. Each connection is ignored only until it works again."
           disabled={unwatch.isPending}
@@ -150,8 +150,15 @@ function Placement({ cluster }: { cluster: ClusterView }) {
         <li className="grid grid-cols-[auto_1fr] items-start gap-2">
           <HostHealthIcon level={leaderSite.isThere === null ? 'unknown' : leaderSite.isThere ? 'ok' : 'warn'} />
           {leaderSite.text}
-          {remedyActionsOf(leaderSite.remedies, cluster).map(({ label, run }) => (
-            <Button key={label} needsEngine size="sm" className="col-start-2 justify-self-start" onClick={run}>
+          {remedyActionsOf(leaderSite.remedies, cluster).map(({ label, run, needs }) => (
+            <Button
+              key={label}
+              needsEngine
+              needs={needs}
+              size="sm"
+              className="col-start-2 justify-self-start"
+              onClick={run}
+            >
               {label}
             </Button>
           ))}

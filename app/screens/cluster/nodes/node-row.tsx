@@ -3,6 +3,7 @@ import type { ReactNode } from 'react';
 import { clientEndpointOf } from '../../../../cluster-node/shared/contract/cluster/node-addresses.ts';
 import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { DEFAULT_NODE_PAUSE_MS } from '../../../../cluster-node/shared/contract/faults/fault.ts';
+import type { ChangeRequest } from '../../../../electron/contract/change-kinds.ts';
 import {
   type ClusterView,
   formatBallot,
@@ -13,8 +14,10 @@ import { openChangeDialog, openDialog } from '../../../dialogs/requests.ts';
 import { fleetStore, useHosts } from '../../../live/fleet.ts';
 import { lastKnownNodeState } from '../../../live/last-known.ts';
 import { nodeRowBackground, useNodeDisplayState } from '../../../live/node-state.ts';
+import { tabNeeds } from '../../../route/needs.ts';
 import { goToRoute } from '../../../route/router.ts';
 import { useEngineConnected } from '../../../state/connection.ts';
+import { isAllowed, type Need } from '../../../state/person.ts';
 import { openTerminal } from '../../../terminal/open-terminals.ts';
 import { Button } from '../../../ui/button.tsx';
 import { cn } from '../../../ui/class-names.ts';
@@ -130,20 +133,29 @@ function NodeActions({ node, cluster }: { node: NodeView; cluster: ClusterView }
   const { clusterId, nodes } = cluster;
   const { nodeId, name, hostId } = node;
   const stopped = node.condition === 'stopped' || node.service?.state === 'failed';
-  const item = (verb: string, onClick: () => void) => ({
-    needsEngine: true,
+  const item = (verb: string, needs: Need, onClick: () => void) => ({
+    needs,
     testId: `action-${verb}-${name}`,
     onClick,
   });
-  const request = (kind: 'nodeStart' | 'nodeStop' | 'nodeRestart' | 'nodeKill') => () =>
-    openChangeDialog({ kind, clusterId, nodeId });
+  const request = (verb: string, change: ChangeRequest) => item(verb, change, () => openChangeDialog(change));
+  const onNode = (verb: string, kind: 'nodeStop' | 'nodeRestart' | 'nodeKill') =>
+    request(verb, { kind, clusterId, nodeId });
   const members = (change: 'replace' | 'move' | 'remove') =>
-    item(change, () => openDialog({ kind: 'members', clusterId, change, nodeId }));
-  const start = request('nodeStart');
+    item(change, 'membersChange', () => openDialog({ kind: 'members', clusterId, change, nodeId }));
+  const start = () => openChangeDialog({ kind: 'nodeStart', clusterId, nodeId });
+  // No item needs less than the logs.
+  if (!isAllowed(tabNeeds.journal)) return null;
   return (
     <div className="flex justify-end gap-1.5">
       {stopped && (
-        <Button needsEngine size="sm" data-testid={`action-start-${name}`} aria-label={`Start ${name}`} onClick={start}>
+        <Button
+          needs="nodeStart"
+          size="sm"
+          data-testid={`action-start-${name}`}
+          aria-label={`Start ${name}`}
+          onClick={start}
+        >
           <Play aria-hidden className="size-3.5" /> Start
         </Button>
       )}
@@ -155,25 +167,19 @@ function NodeActions({ node, cluster }: { node: NodeView; cluster: ClusterView }
         }
       >
         <MenuItem
-          {...item('failover', () => openChangeDialog({ kind: 'failover', clusterId, target: nodeId }))}
+          {...request('failover', { kind: 'failover', clusterId, target: nodeId })}
           disabled={node.condition !== 'follower'}
         >
           Fail over to {name}…
         </MenuItem>
-        <MenuItem {...item('restart', request('nodeRestart'))}>Restart…</MenuItem>
-        {!stopped && <MenuItem {...item('stop', request('nodeStop'))}>Stop…</MenuItem>}
+        <MenuItem {...onNode('restart', 'nodeRestart')}>Restart…</MenuItem>
+        {!stopped && <MenuItem {...onNode('stop', 'nodeStop')}>Stop…</MenuItem>}
         {!stopped && (
-          <MenuItem
-            {...item('pause', () =>
-              openChangeDialog({ kind: 'pause', clusterId, nodeId, ttlMs: DEFAULT_NODE_PAUSE_MS }),
-            )}
-          >
+          <MenuItem {...request('pause', { kind: 'pause', clusterId, nodeId, ttlMs: DEFAULT_NODE_PAUSE_MS })}>
             Pause…
           </MenuItem>
         )}
-        {nodes.length > 1 && (
-          <MenuItem {...item('isolate', () => openChangeDialog(isolateAction(node, cluster)))}>Isolate…</MenuItem>
-        )}
+        {nodes.length > 1 && <MenuItem {...request('isolate', isolateAction(node, cluster))}>Isolate…</MenuItem>}
         <MenuItem
           onClick={() => goToRoute({ screen: 'cluster', clusterId, tab: 'journal', nodeId })}
           testId={`action-journal-${name}`}
@@ -181,7 +187,7 @@ function NodeActions({ node, cluster }: { node: NodeView; cluster: ClusterView }
           Show logs
         </MenuItem>
         <MenuItem
-          {...item('terminal', () =>
+          {...item('terminal', 'terminals.open', () =>
             openTerminal({
               hostId,
               host: fleetStore.get()?.hosts.find((each) => each.hostId === hostId)?.name ?? name,
@@ -196,7 +202,7 @@ function NodeActions({ node, cluster }: { node: NodeView; cluster: ClusterView }
           Remove…
         </MenuItem>
         {!stopped && (
-          <MenuItem {...item('kill', request('nodeKill'))} danger>
+          <MenuItem {...onNode('kill', 'nodeKill')} danger>
             Kill with SIGKILL…
           </MenuItem>
         )}

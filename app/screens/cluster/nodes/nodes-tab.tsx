@@ -14,7 +14,7 @@ export function NodesTab({ cluster }: { cluster: ClusterView }) {
     <span className="flex items-center gap-3">
       {pluralizeWithCommas(quorum.voters, 'voter')}, quorum {quorum.size}
       <Button
-        needsEngine
+        needs="membersChange"
         size="sm"
         data-testid="members-add"
         onClick={() => openDialog({ kind: 'members', clusterId, change: 'add', nodeId: '' })}
@@ -40,7 +40,7 @@ export function NodesTab({ cluster }: { cluster: ClusterView }) {
           <p key={nodeId} className="flex items-center justify-between border-t border-line py-2 text-dim">
             {name} was removed, but its files are still on its host.
             <Button
-              needsEngine
+              needs="membersChange"
               size="sm"
               onClick={() => openDialog({ kind: 'members', clusterId, change: 'remove', nodeId })}
             >

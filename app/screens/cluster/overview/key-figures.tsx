@@ -6,6 +6,7 @@ import { takesBackups } from '../../../../electron/contract/model/scheduled-back
 import type { ClusterTab } from '../../../route/route.ts';
 import { useLinkKeepingPeriod } from '../../../route/router.ts';
 import { useEngineConnected } from '../../../state/connection.ts';
+import { isAllowed } from '../../../state/person.ts';
 import { TimeAgo } from '../../../ui/figures.tsx';
 import { HeadlineMetric, HeadlineMetricRow } from '../../../ui/key-figure.tsx';
 import { useManualBackups } from '../backups/use-backups.ts';
@@ -55,19 +56,25 @@ function Quota({ cluster, href }: FigureProps) {
 }
 
 function LastBackup({ cluster: { clusterId, backups: scheduled }, href }: FigureProps) {
-  const { data: backups } = useManualBackups(clusterId);
+  const seesManual = isAllowed('backups.list');
+  const { data: backups = seesManual ? undefined : [] } = useManualBackups(clusterId);
   const { lastAtUnixMs, trouble } = scheduled;
   const isOn = takesBackups(scheduled);
   const byHand = backups?.find(({ isThere, isCutOff }) => isThere && !isCutOff);
   const isLater = lastAtUnixMs != null && lastAtUnixMs > (byHand?.createdAtUnixMs ?? 0);
   const last = isLater ? { createdAtUnixMs: lastAtUnixMs, isKnownOnly: false } : byHand;
   const isUnknown = last === undefined && (backups === undefined || (isOn && lastAtUnixMs === undefined));
-  const none = isOn ? 'yet' : backups?.length === 0 ? 'by this console' : 'still available';
+  const none = isOn ? 'yet' : !seesManual ? '' : backups?.length === 0 ? 'by this console' : 'still available';
   const usual = last === undefined ? none : last.isKnownOnly ? 'may be stale' : '';
   const problem = trouble?.condition === 'backupFailed' ? 'failing' : 'overdue';
   const note = trouble ? problem : usual;
   return (
-    <HeadlineMetric term="Last backup" href={href} note={note} tone={trouble ? 'warn' : undefined}>
+    <HeadlineMetric
+      term={seesManual ? 'Last backup' : 'Last scheduled backup'}
+      href={href}
+      note={note}
+      tone={trouble ? 'warn' : undefined}
+    >
       {isUnknown ? null : last === undefined ? 'none' : <TimeAgo at={last.createdAtUnixMs} />}
     </HeadlineMetric>
   );

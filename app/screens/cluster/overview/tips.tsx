@@ -3,6 +3,7 @@ import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { RemedyButtons } from '../../../dialogs/outage/remedy-buttons.tsx';
 import { type RemedyAction, remedyActionsOf } from '../../../dialogs/remedy-actions.ts';
 import { openClusterDialog } from '../../../dialogs/requests.ts';
+import { dialogNeeds } from '../../../route/needs.ts';
 import { clusterUrl } from '../../../route/route.ts';
 import { Collapsible } from '../../../ui/collapsible.tsx';
 import { HostHealthIcon } from '../../../ui/condition.tsx';
@@ -25,7 +26,9 @@ export function ClusterTips({ cluster }: { cluster: ClusterView }) {
         </Warning>
       ))}
       {keys?.authorityKey === 'missing' && (
-        <Warning actions={[{ label: 'New CA…', run: () => openClusterDialog('rotate', clusterId) }]}>
+        <Warning
+          actions={[{ label: 'New CA…', needs: dialogNeeds.rotate, run: () => openClusterDialog('rotate', clusterId) }]}
+        >
           The CA key is not on this computer. To change the cluster, import the key on the Fleet page, or create a new
           CA.
         </Warning>

@@ -8,6 +8,7 @@ import { concernsCluster } from '../../../../electron/contract/incidents/inciden
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { alertDeliveryAdvice } from '../../../../electron/shared/delivery-advice.ts';
 import { incidentsStore, incidentUrl } from '../../../live/incidents/incidents.ts';
+import { needOfAlertChange } from '../../../route/needs.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { useEngineConnected } from '../../../state/connection.ts';
 import { useStore } from '../../../state/store.ts';
@@ -29,8 +30,13 @@ type Asked =
   | { readonly dialog: 'remove'; readonly name: string }
   | { readonly dialog: 'endSilence'; readonly hostId: string | null };
 
-/** Each side of a pair has its own silences. */
-const OWN_DIALOGS = new Set<Asked['dialog']>(['silence', 'endSilence']);
+const changeKinds = {
+  add: 'add',
+  remove: 'remove',
+  settings: 'configure',
+  silence: 'silence',
+  endSilence: 'silence',
+} as const;
 
 const row = 'flex items-center gap-3 border-line py-2 not-first:border-t';
 
@@ -39,10 +45,11 @@ export function AlertsCard({ cluster }: { cluster: ClusterView }) {
   const { alerts, clusterId } = cluster;
   const opens = (label: string, wanted: Asked) => (
     <Button
-      needsEngine
+      needs={needOfAlertChange(changeKinds[wanted.dialog])}
       size="sm"
       className="shrink-0"
-      writes={OWN_DIALOGS.has(wanted.dialog) ? undefined : 'duties'}
+      // Each side of a pair has its own silences.
+      writes={changeKinds[wanted.dialog] === 'silence' ? undefined : 'duties'}
       onClick={() => ask(wanted)}
     >
       {label}
@@ -193,7 +200,7 @@ function ReceiverRow(props: { clusterId: string; receiver: AlertsView['receivers
         <FailureNote failure={testing.error} />
       </div>
       <Button
-        needsEngine
+        needs="alerts.test"
         size="sm"
         disabled={testing.isPending}
         onClick={() => testing.mutate({ clusterId: props.clusterId, receiver: name })}

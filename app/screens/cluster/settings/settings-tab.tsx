@@ -6,6 +6,7 @@ import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx'
 import { openChangeDialog, openClusterDialog } from '../../../dialogs/requests.ts';
 import { PendingSettingsNotice } from '../../../dialogs/rollout/apply.tsx';
 import { fleetStore } from '../../../live/fleet.ts';
+import { dialogNeeds } from '../../../route/needs.ts';
 import { useStore } from '../../../state/store.ts';
 import { Card } from '../../../ui/card.tsx';
 import { ValueActionRow } from '../../../ui/value-action-row.tsx';
@@ -50,6 +51,7 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
               verb="Abandon"
               said={<span className="font-medium text-warn">{cluster.unfinished.join(' ')}</span>}
               testId="maintain-abandon"
+              needs="abandon"
               onClick={() => openChangeDialog({ kind: 'abandon', clusterId })}
             />
           )}
@@ -69,6 +71,7 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
               </>
             }
             testId="maintain-settings"
+            needs={dialogNeeds.settings}
             onClick={() => openClusterDialog('settings', clusterId)}
           />
           <ValueActionRow
@@ -76,6 +79,7 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
             verb="Change"
             said={`Heartbeat ${applied.heartbeatMs} ms, election ${applied.electionTimeoutMs} ms`}
             testId="maintain-timeouts"
+            needs={dialogNeeds.timeouts}
             onClick={() => openClusterDialog('timeouts', clusterId)}
           />
           <ValueActionRow
@@ -83,6 +87,7 @@ export function SettingsTab({ cluster }: { cluster: ClusterView }) {
             verb="Change"
             said={cluster.proxy ? describeProxy(cluster.proxy) : 'None'}
             testId="maintain-proxy"
+            needs={dialogNeeds.proxy}
             onClick={() => openClusterDialog('proxy', clusterId)}
           />
         </ul>

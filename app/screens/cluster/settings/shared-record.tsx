@@ -6,6 +6,7 @@ import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { AdoptClusterDialog } from '../../../dialogs/adopt/adopt-dialog.tsx';
 import { isOperationRunning, useOperations } from '../../../live/operations.ts';
 import { engineCalls, refetchOnChange } from '../../../state/calls.ts';
+import { teamMember } from '../../../state/person.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
 import { MessageList } from '../../../ui/message-list.tsx';
@@ -40,7 +41,7 @@ export function ClusterRecordView({ cluster }: { cluster: ClusterView }) {
       <FailureNote failure={failure ?? shared?.behind ?? null} className="w-full" />
       {shared === null && failure === null && <p>Querying the hosts…</p>}
       {shared?.behind && (
-        <Button needsEngine variant="primary" data-testid="take-over" onClick={() => setAdopting(true)}>
+        <Button needs="clusters.adopt" variant="primary" data-testid="take-over" onClick={() => setAdopting(true)}>
           Read and adopt the current record…
         </Button>
       )}
@@ -80,7 +81,9 @@ function LockLine({ shared }: { shared: ClusterRecordStatus }) {
   return (
     <p className="text-warn">
       <b className="font-semibold">
-        {lock.state === 'own' ? 'This console is changing the cluster' : `${by} is changing the cluster`}
+        {lock.state === 'own' && teamMember() === null
+          ? 'This console is changing the cluster'
+          : `${by} is changing the cluster`}
       </b>
       {what}. Wait for this operation to finish before you make another change. If it was interrupted, its lock on{' '}
       {lock.host} expires in {lock.leftSeconds} s.

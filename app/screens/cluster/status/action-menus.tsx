@@ -14,7 +14,7 @@ import { isolateAction } from '../isolate-action.ts';
 export function ClusterMenu({ cluster }: { cluster: ClusterView }) {
   const { clusterId, name, nodes, quorum } = cluster;
   const item = (verb: string, node: NodeView, action: Action) => (
-    <MenuItem needsEngine key={node.nodeId} onClick={() => openChangeDialog(action)}>
+    <MenuItem needs={action} key={node.nodeId} onClick={() => openChangeDialog(action)}>
       <NodeColourSwatch memberSlot={node.memberSlot} />
       {verb} {node.name}…
       <NodeCondition condition={node.condition} className="ml-auto pl-4" />
@@ -37,17 +37,27 @@ export function ClusterMenu({ cluster }: { cluster: ClusterView }) {
       {nodes.length > 1 && nodes.map((node) => item('Isolate', node, isolateAction(node, cluster)))}
       <hr className="my-1 first:hidden [hr+&]:hidden" />
       {isStandbyStage(cluster.standby?.stage) && !cluster.pair?.successor && (
-        <MenuItem needsEngine onClick={() => openChangeDialog({ kind: 'standbyPromote', clusterId }, 'Promote')}>
+        <MenuItem
+          needs="standbyPromote"
+          onClick={() => openChangeDialog({ kind: 'standbyPromote', clusterId }, 'Promote')}
+        >
           Promote the standby…
         </MenuItem>
       )}
       {cluster.standby?.stage === 'promoted' && (
-        <MenuItem needsEngine onClick={() => openChangeDialog({ kind: 'standbyDetach', clusterId }, 'Detach')}>
+        <MenuItem
+          needs="standbyDetach"
+          onClick={() => openChangeDialog({ kind: 'standbyDetach', clusterId }, 'Detach')}
+        >
           Detach the former source…
         </MenuItem>
       )}
       <MenuItem onClick={() => openedRunbook.set('no-quorum')}>Runbooks…</MenuItem>
-      <MenuItem needsEngine danger onClick={() => openChangeDialog({ kind: 'clusterDestroy', clusterId }, 'Destroy')}>
+      <MenuItem
+        needs="clusterDestroy"
+        danger
+        onClick={() => openChangeDialog({ kind: 'clusterDestroy', clusterId }, 'Destroy')}
+      >
         Destroy the cluster…
       </MenuItem>
     </Menu>

@@ -62,7 +62,7 @@ function AcceptDrives(props: { host: HostView; isOffered: boolean; onAccepted: (
   return (
     <>
       {isOffered && (
-        <Button size="sm" onClick={() => setOpen(true)}>
+        <Button needs="health.acceptDrives" size="sm" onClick={() => setOpen(true)}>
           Accept these changes…
         </Button>
       )}

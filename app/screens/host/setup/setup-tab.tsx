@@ -7,6 +7,7 @@ import type { HostView } from '../../../../electron/contract/model/model.ts';
 import { HostLabelsField } from '../../../dialogs/hosts/labels-field.tsx';
 import { sshTransports } from '../../../dialogs/hosts/login-fields.tsx';
 import { engineCalls } from '../../../state/calls.ts';
+import { isAllowed } from '../../../state/person.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
@@ -22,13 +23,13 @@ export function HostSetupTab({ host }: { host: HostView }) {
   return (
     <div className="grid grid-cols-[minmax(0,1fr)_380px] items-start gap-3.5 min-[1700px]:grid-cols-[minmax(0,2fr)_minmax(0,1fr)]">
       <div className="grid items-start gap-3.5 min-[1700px]:grid-cols-2">
-        <HostCheckCard host={host} />
+        {isAllowed('hosts.check') && <HostCheckCard host={host} />}
         <HostFactsCard host={host} />
       </div>
       <div className="grid gap-3.5">
         <LoginCard host={host} />
         <LabelsCard key={host.hostId} host={host} />
-        <RemoveHostCard host={host} />
+        {isAllowed('hosts.remove') && <RemoveHostCard host={host} />}
       </div>
     </div>
   );
@@ -41,6 +42,8 @@ function LabelsCard({ host }: { host: HostView }) {
   const present = formatLabels(host).join(' ');
   const labels = parseLabelList(typed ?? present);
   const isChanged = typeof labels !== 'string' && formatLabels({ labels }).join(' ') !== present;
+  if (!isAllowed('hosts.label'))
+    return <Card title="Rack and site">{present || <p className="text-dim">No labels.</p>}</Card>;
   return (
     <Card title="Rack and site" testId="host-labels">
       <Form
@@ -54,7 +57,7 @@ function LabelsCard({ host }: { host: HostView }) {
         <HostLabelsField text={typed ?? present} onChange={setTyped} />
         <FailureNote failure={save.error} />
         <Button
-          needsEngine
+          needs="hosts.label"
           type="submit"
           className="justify-self-start"
           disabled={save.isPending}
@@ -74,7 +77,12 @@ function LoginCard({ host }: { host: HostView }) {
     <Card title="Connection" testId="host-way">
       <div className="grid gap-3">
         <TermList rows={linesOf(host)} />
-        <Button needsEngine className="justify-self-start" data-testid="host-change" onClick={() => setOpen(true)}>
+        <Button
+          needs="hostChange"
+          className="justify-self-start"
+          data-testid="host-change"
+          onClick={() => setOpen(true)}
+        >
           Change…
         </Button>
       </div>

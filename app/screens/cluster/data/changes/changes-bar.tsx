@@ -60,7 +60,7 @@ export function KeyChangesToolbar({
             onChange={(isOn) => goToQuery({ deletions: isOn ? '1' : null })}
           />
         </div>
-        <Button needsEngine className="mt-[19px]" writes="data" disabled={!props.mayUndo} onClick={props.onUndo}>
+        <Button needs="keys.undo" className="mt-[19px]" writes="data" disabled={!props.mayUndo} onClick={props.onUndo}>
           <Undo2 aria-hidden className="size-4" /> Undo to a time…
         </Button>
       </div>

@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query';
 import { Undo2 } from 'lucide-react';
 import { describeSkippedKeys, type KeyUndoPreviewRequest } from '../../../../../electron/contract/keys/key-undo.ts';
 import { engineCalls } from '../../../../state/calls.ts';
+import { isAllowed } from '../../../../state/person.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { useIsNearViewport } from '../../../../ui/use-is-near.ts';
 import { formatCount } from '../../../../words/format.ts';
@@ -24,7 +25,7 @@ export function UndoRevisionButton(props: {
   const { data: preview } = useQuery(
     engineCalls.keys.previewUndo.queryOptions({
       input: { ...keys, target: { kind: 'revisions', spans: [[revision, revision]] }, seen: null },
-      enabled: onUndo !== null && props.mayBeUndone && isNear,
+      enabled: onUndo !== null && props.mayBeUndone && isNear && isAllowed('keys.previewUndo'),
       // Writes and the Refresh button invalidate this query. Scrolling must not.
       staleTime: Number.POSITIVE_INFINITY,
     }),
@@ -37,7 +38,7 @@ export function UndoRevisionButton(props: {
         </span>
       ) : (
         <Button
-          needsEngine
+          needs="keys.undo"
           size="sm"
           variant={props.isPrimary ? 'primary' : 'plain'}
           writes="data"

@@ -111,7 +111,7 @@ function LeaseDetail({
         </h2>
         <CopyButton label="Copy the ID" text={lease} />
         <Button
-          needsEngine
+          needs="leases.revoke"
           size="sm"
           variant="danger"
           writes="data"
@@ -139,7 +139,7 @@ function LeaseDetail({
           {found.grantedBy && (
             <div>
               <Button
-                needsEngine
+                needs="leases.revokeBy"
                 size="sm"
                 disabled={asKnownBy !== null}
                 writes="data"

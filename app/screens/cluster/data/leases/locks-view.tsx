@@ -113,7 +113,7 @@ function LockDetail({ cluster, asKnownBy, name }: KeyReadSource & { name: string
         </Link>
       </span>
       <Button
-        needsEngine
+        needs="leases.revoke"
         size="sm"
         variant="danger"
         className="row-span-2"

@@ -23,6 +23,7 @@ export function RevokeClientLeasesDialog(props: TargetCluster & { by: string; on
       verb="Revoke"
       variant="dangerSolid"
       testId="revoke-by"
+      needs="leases.revokeBy"
       order={{ clusterId, by }}
       preview={{
         ask: (order, options) => engineCalls.leases.previewRevokeBy.call(order, options),
