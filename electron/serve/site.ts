@@ -8,7 +8,7 @@ export interface ConsoleSite {
   /** The origin that browsers use, such as a proxy's. Default: the address and port that the console listens on. */
   readonly url?: URL | undefined;
   /** In PEM. */
-  readonly tls?: { readonly cert: Buffer; readonly key: Buffer } | undefined;
+  readonly tls?: { readonly cert: string; readonly key: string } | undefined;
 }
 
 /** `host`: an IP address, or the host name of a URL. */

@@ -4,13 +4,11 @@ import { isIP } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import { type Role, roleSchema } from '../../contract/model/person.ts';
 import { errorReason } from '../../engine/state/computer/error-text.ts';
-import { readSmallFile } from '../../engine/state/computer/small-file.ts';
 import type { ConsoleServerOptions } from '../../serve/serve.ts';
 import { isLoopback } from '../../serve/site.ts';
+import { readSecretFile } from '../parsing/text-input.ts';
 import { UsageError } from '../printing/errors.ts';
 import { printNote } from '../printing/result.ts';
-
-const MAX_FILE_BYTES = 1 << 20;
 
 export interface ServeFlags {
   readonly port: number;
@@ -54,15 +52,10 @@ function parseSecureUrl(flag: string, text: string): URL {
   return url;
 }
 
-const readFileOf = (flag: string, path: string) =>
-  readSmallFile(path, MAX_FILE_BYTES, { allowsPipe: true }).catch((error: Error) => {
-    throw new UsageError(`${flag}: ${error.message}`);
-  });
-
 async function readTls({ tlsCert, tlsKey }: ServeFlags): Promise<ServeOptions['tls']> {
   if (tlsCert === undefined && tlsKey === undefined) return undefined;
   if (tlsCert === undefined || tlsKey === undefined) throw new UsageError('--tls-cert and --tls-key need each other');
-  const tls = { cert: await readFileOf('--tls-cert', tlsCert), key: await readFileOf('--tls-key', tlsKey) };
+  const tls = { cert: await readSecretFile(tlsCert, '--tls-cert'), key: await readSecretFile(tlsKey, '--tls-key') };
   try {
     createSecureContext(tls);
     if (!new X509Certificate(tls.cert).checkPrivateKey(createPrivateKey(tls.key))) throw new Error('they do not match');
@@ -80,7 +73,7 @@ async function readSso(flags: ServeFlags): Promise<ServeOptions['sso']> {
   if (oidcIssuer === undefined || clientId === undefined || oidcClientSecretFile === undefined || url === undefined)
     throw new UsageError('single sign-on needs --oidc-issuer, --oidc-client-id, --oidc-client-secret-file and --url');
   const issuer = parseSecureUrl('--oidc-issuer', oidcIssuer);
-  const clientSecret = (await readFileOf('--oidc-client-secret-file', oidcClientSecretFile)).toString().trim();
+  const clientSecret = (await readSecretFile(oidcClientSecretFile, '--oidc-client-secret-file')).trim();
   if (clientSecret === '') throw new UsageError('--oidc-client-secret-file: the file is empty');
   return { issuer, clientId, clientSecret, groupRoles: parseGroupRoles(oidcRole ?? []), warn: printNote };
 }
