@@ -8,7 +8,10 @@ export const PERSONAL_LINK_HOURS = 24;
 /** Only ASCII is allowed, because other characters turn into it in lower case, such as the Kelvin sign into "k". */
 export const personNameSchema = z
   .string()
-  .regex(/^[A-Za-z0-9][\w.@+'%:-]{0,254}$/, 'must be an e-mail address, or a name of letters, digits, dots and hyphens')
+  .regex(
+    /^[A-Za-z0-9][\w.@+'%:-]{0,254}$/,
+    'must be an e-mail address, or a name of ASCII letters, digits, dots and hyphens',
+  )
   .toLowerCase();
 
 export const personViewSchema = z.object({
