@@ -1,6 +1,6 @@
 /** Formats numbers and times for the screen. */
 import { formatDuration, roundDuration } from '../../cluster-node/shared/contract/common/wording.ts';
-import { formatZonedTime, parseTimeInput } from '../../electron/shared/times.ts';
+import { formatZonedTime, parsePeriodEnd, parseTimeInput } from '../../electron/shared/times.ts';
 import { engineNow } from '../state/clock.ts';
 import { timeZonePreference } from '../state/preferences.ts';
 
@@ -70,6 +70,10 @@ const chosenTimeZone = () => (timeZonePreference.store.get() === 'utc' ? 'UTC' :
 /** Parses a time that the operator has typed, in the selected time zone. */
 export function parseTypedTime(text: string, nowUnixMs = engineNow()) {
   return parseTimeInput(text, { nowUnixMs, timeZone: chosenTimeZone() });
+}
+
+export function parseTypedPeriodEnd(from: string, to: string, nowUnixMs: number) {
+  return parsePeriodEnd(from, to, { nowUnixMs, timeZone: chosenTimeZone() });
 }
 
 /** The selected zone at the given time: "UTC" or "+01:00". */

@@ -12,6 +12,11 @@ it('reads a person and a period, of which either end may be missing', () => {
   expect(parse({ to: '2026-01-02 13:30 UTC' }).query).toMatchObject({ who: undefined, toUnixMs: NOW - 1_800_000 });
 });
 
+it('ends a period on the day of its start, as the command line does', () => {
+  const { query } = parse({ from: '2025-12-24 10:00 UTC', to: '10:30' });
+  expect(query.toUnixMs).toBe(Date.UTC(2025, 11, 24, 10, 30));
+});
+
 it('says why a period does not filter as typed', () => {
   expect(parse({ from: 'noonish' }).problem).toMatch(/^“From time” is ignored/);
   expect(parse({ from: '-1h', to: '-2h' }).problem).toBe('The period ends before it begins.');

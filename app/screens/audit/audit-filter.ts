@@ -1,6 +1,6 @@
 /** Turns the filter of the Audit screen into a query. */
 import type { AuditEntry, AuditQuery } from '../../../electron/contract/state/audit.ts';
-import { parseTypedTime } from '../../words/format.ts';
+import { parseTypedPeriodEnd, parseTypedTime } from '../../words/format.ts';
 
 export interface AuditFilterValues {
   readonly search: string;
@@ -21,13 +21,14 @@ export function parseAuditFilter(
   nowUnixMs: number,
 ): { query: AuditFilterQuery; problem: string | undefined } {
   const problems: string[] = [];
-  const parse = (label: string, text: string) => {
-    const time = text.trim() === '' ? undefined : parseTypedTime(text, nowUnixMs);
+  const parse = (label: string, text: string, time: ReturnType<typeof parseTypedTime>) => {
+    if (text.trim() === '') return undefined;
     if (typeof time !== 'object') return time;
     problems.push(`“${label}” is ignored: ${time.message}.`);
     return undefined;
   };
-  const [fromUnixMs, toUnixMs] = [parse('From time', from), parse('To time', to)];
+  const fromUnixMs = parse('From time', from, parseTypedTime(from, nowUnixMs));
+  const toUnixMs = parse('To time', to, parseTypedPeriodEnd(from, to, nowUnixMs));
   if ((fromUnixMs ?? 0) > (toUnixMs ?? Number.POSITIVE_INFINITY)) problems.push('The period ends before it begins.');
   return { query: { ...others, who: who.trim() || undefined, fromUnixMs, toUnixMs }, problem: problems[0] };
 }
