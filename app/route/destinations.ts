@@ -17,6 +17,7 @@ export type ClusterDialogKind =
   | 'rotate'
   | 'exportKeys'
   | 'backup'
+  | 'backupNow'
   | 'backupRetention'
   | 'verifyBackup'
   | 'restoreToTime'
@@ -117,6 +118,7 @@ export const navDestinations: readonly NavDestination[] = [
   { label: 'Sizes', tab: 'data', query: 'view=sizes', words: 'largest keys prefixes space usage' },
   { label: 'Deleted keys', tab: 'data', query: 'deleted', words: 'undelete restore lost missing history' },
   { label: 'Take a backup', tab: 'backups', dialog: 'backup', words: 'back up now snapshot dump save' },
+  { label: 'Run the scheduled backup', tab: 'backups', dialog: 'backupNow', words: 'back up now take send' },
   {
     label: 'Schedule backups',
     tab: 'backups',

@@ -33,6 +33,7 @@ export const dialogNeeds: Record<NonNullable<NavDestination['dialog']>, Need> = 
   rotate: 'certificatesRotate',
   exportKeys: 'clusters.exportKeys',
   backup: 'backups.take',
+  backupNow: 'backups.test',
   verifyBackup: 'restores.rehearse',
   restoreToTime: 'clusterRestore',
   restoreInPlace: 'clusterRestore',

@@ -8,7 +8,7 @@ import { RotateCertificatesDialog } from './access/rotate-dialog.tsx';
 import { BackupDialog } from './backups/backup-dialog.tsx';
 import { VerifyBackupDialog } from './backups/check-dialog.tsx';
 import { RestoreBackupDialog } from './backups/restore-dialog.tsx';
-import { BackupDestinationDialog, BackupScheduleDialog } from './backups/schedule-card.tsx';
+import { BackupDestinationDialog, BackupScheduleDialog, ScheduledBackupDialog } from './backups/schedule-card.tsx';
 import { ProxySettingsDialog } from './settings/alert-dialogs.tsx';
 import { RollingRestartDialog } from './settings/restart-dialog.tsx';
 import {
@@ -32,6 +32,7 @@ const dialogs = {
   rotate: RotateCertificatesDialog,
   exportKeys: ExportCaKeyDialog,
   backup: BackupDialog,
+  backupNow: ScheduledBackupDialog,
   verifyBackup: VerifyBackupDialog,
   restoreInPlace: RestoreBackupDialog,
   restoreToTime: (props: ClusterDialogProps) => <RestoreBackupDialog {...props} first="pointInTime" />,

@@ -22,6 +22,7 @@ import {
   type S3LoginForm,
   s3LoginFromForm,
 } from '../../../dialogs/backup/s3-fields.tsx';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
 import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx';
 import { formPreview, RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import { type ClusterDialogProps, openClusterDialog } from '../../../dialogs/requests.ts';
@@ -37,6 +38,11 @@ export function BackupScheduleCard({ cluster }: { cluster: ClusterView }) {
   const isOn = takesBackups(backups);
   const buttons = (
     <span className="flex gap-1.5">
+      {isOn && (
+        <ClusterDialogButton dialog="backupNow" clusterId={clusterId}>
+          Back up now…
+        </ClusterDialogButton>
+      )}
       <ClusterDialogButton
         dialog="backupSchedule"
         clusterId={clusterId}
@@ -65,6 +71,21 @@ export function BackupScheduleCard({ cluster }: { cluster: ClusterView }) {
       )}
       {backups.warning && <p className="mt-2 text-warn [overflow-wrap:anywhere]">{backups.warning}</p>}
     </Card>
+  );
+}
+
+/** Names no path on the console's computer, so an operator may use it. */
+export function ScheduledBackupDialog({ cluster, onClose }: ClusterDialogProps) {
+  const { store } = cluster.backups.settings;
+  return (
+    <ChangeDialog
+      onClose={onClose}
+      title={`Back up ${cluster.name} now`}
+      description={`A node takes a backup, and ${store ? `sends it to ${formatBackupDestination(store)}` : 'keeps it on the hosts'}.`}
+      verb="Back up"
+      order={{ clusterId: cluster.clusterId }}
+      run={(order) => engineCalls.backups.test.call(order)}
+    />
   );
 }
 
