@@ -156,7 +156,10 @@ export function admitChange(
   // Without a preview, nobody has seen the warning about a node in maintenance.
   const agreed = given ?? (consent && { ...consent, maintenance: undefined });
   // A consent to data loss does not say which nodes serve. The steps of a restore or recovery check it themselves.
-  return agreed?.data ? undefined : agreed;
+  if (agreed === undefined || agreed.data) return undefined;
+  // The consent comes from the caller. By itself, it must not turn off the checks that protect the quorum.
+  const mayStopWrites = (consent?.outage ?? true) || accepted.some(({ kind }) => kind === 'outage');
+  return { ...agreed, outage: agreed.outage && mayStopWrites };
 }
 
 /** For `observe`: returns a check's failure as a fact for the plan's refusals. null: the check passed. */

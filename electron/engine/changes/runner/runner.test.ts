@@ -323,6 +323,16 @@ describe('the consent is checked again', () => {
       expect(cluster.happened.includes('stops')).toBe(kind === undefined);
     },
   );
+
+  it.each([
+    [[], 'wouldLoseQuorum'],
+    [[outage], undefined],
+  ])("also if only the caller's consent foresees an outage, and the accepted risks are %j", async (risks, kind) => {
+    const steps = [becomes({ voters: 3, change: { 3: down('stopped') } }), stops()];
+    const consent = consentOf(cluster.status(), { outage: false });
+    const { failure } = await run({ steps, consent }, { risks, consent: { ...consent, outage: true } });
+    expect(failure?.kind).toBe(kind);
+  });
 });
 
 describe('a failure', () => {
