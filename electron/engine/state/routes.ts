@@ -2,7 +2,7 @@
 import { implement } from '@orpc/server';
 import { auditCalls, type AuditEntry, describeUnreadAudit } from '../../contract/state/audit.ts';
 import { eventCalls } from '../../contract/state/events.ts';
-import { operationCalls, roleToStop } from '../../contract/state/operations.ts';
+import { operationCalls } from '../../contract/state/operations.ts';
 import { peopleCalls } from '../../contract/state/people.ts';
 import type { AuditLog } from './audit/audit.ts';
 import { currentPerson } from './computer/person.ts';
@@ -22,8 +22,8 @@ export function operationHandlers(operations: OperationManager, audit: AuditLog,
       return operations.watch(input.operationId, signal);
     }),
     stop: os.stop.handler(({ input: { operationId, why } }) => {
-      const { kind, title, clusterId } = operations.get(operationId);
-      requireRole(currentPerson(), roleToStop(kind), `Stopping “${title}”`);
+      const { title, clusterId } = operations.get(operationId);
+      requireRole(currentPerson(), operations.roleToStop(operationId), `Stopping “${title}”`);
       const stop = () => operations.stop(operationId);
       if (!why) return stop();
       const cluster = clusterId === null ? undefined : store.getCluster(clusterId)?.name;

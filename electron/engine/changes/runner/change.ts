@@ -7,6 +7,7 @@ import type { Logger } from 'pino';
 import type { ChangeOffer } from '../../../contract/change-kinds.ts';
 import { type Consent } from '../../../contract/changes/consent.ts';
 import type { Operation } from '../../../contract/model/model.ts';
+import type { Role } from '../../../contract/model/person.ts';
 import type { HostReader } from '../../hosts/port/host-port.ts';
 import type { NodeAccess, NodeReader } from '../../monitoring/live/node-port.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
@@ -80,6 +81,8 @@ export interface ChangePlan<Context extends ChangeRunnerContext, Cluster = Store
   /** The facts that the plan rests on. The call fails if they are worse than those in the caller's consent. */
   readonly consent?: Consent | undefined;
   readonly touches?: ConflictScope | undefined;
+  /** Default: the role for its `kind`. */
+  readonly roleToStop?: Role;
   /**
    * Default: the plan is refused during an unfinished restore, recovery or destruction. `judged`: the plan has checked
    * that itself. `ends`: like `judged`, and the plan's success finishes the restore or recovery.

@@ -47,9 +47,9 @@ export async function beginChange<
   const plan = await (planLater?.outline(deps, request.order) ?? planOf(deps, job));
   if (plan.cluster && hasNewerRecord?.(plan.cluster.clusterId)) return beginChange(deps, change, request);
   const consent = admitChange(deps, withConflictRefusals(deps, plan, job), request);
-  const { kind, title, cluster, nodeId = null, touches } = plan;
+  const { kind, title, cluster, nodeId = null, touches, roleToStop } = plan;
   const partOf = request.outer && request.askedBy;
-  const spec = { ...touches, kind, title, clusterId: cluster?.clusterId ?? null, nodeId, partOf };
+  const spec = { ...touches, kind, title, clusterId: cluster?.clusterId ?? null, nodeId, partOf, roleToStop };
   return deps.operations.begin(spec, (run) => underLock({ deps, run, consent }, job, plan));
 }
 

@@ -7,6 +7,8 @@
  */
 import type { Logger } from 'pino';
 import type { Operation, OperationStep } from '../../../contract/model/model.ts';
+import type { Role } from '../../../contract/model/person.ts';
+import { roleToStop } from '../../../contract/state/operations.ts';
 import { tryOrNull } from '../basics/attempt.ts';
 import { type Remedy } from '../../../contract/model/remedies.ts';
 import { streamLatestValues } from '../basics/latest.ts';
@@ -72,11 +74,13 @@ export interface OperationSpec {
   readonly changes?: readonly ClusterResource[];
   /** The running parent operation, which keeps the cluster reserved until it ends. */
   readonly partOf?: string | undefined;
+  /** The role that can continue it, if that depends on more than its kind. */
+  readonly roleToStop?: Role | undefined;
 }
 
 export type RunningOperation = Operation & Pick<Entry, 'reserves' | 'changes' | 'partOf'>;
 
-interface Entry extends Pick<OperationSpec, 'partOf'> {
+interface Entry extends Pick<OperationSpec, 'partOf' | 'roleToStop'> {
   readonly operation: Operation;
   readonly reserves: string[];
   readonly changes: readonly ClusterResource[];
@@ -127,7 +131,8 @@ export class OperationManager {
     const abort = new AbortController();
     if (this.#isClosed) abort.abort();
     const { partOf, reserves = [], changes = NON_DATA_RESOURCES } = spec;
-    const entry = { operation, partOf, changes, reserves: [...reserves], abort, done: Promise.resolve() };
+    const scope = { partOf, changes, reserves: [...reserves] };
+    const entry = { operation, ...scope, roleToStop: spec.roleToStop, abort, done: Promise.resolve() };
     if (partOf && spec.clusterId) this.#running.get(partOf)?.reserves.push(spec.clusterId);
     this.#running.set(operation.operationId, entry);
     this.#tell(operation);
@@ -295,6 +300,11 @@ export class OperationManager {
   async settled(operationId: string): Promise<Operation> {
     await this.#running.get(operationId)?.done;
     return this.get(operationId);
+  }
+
+  /** Throws FailureError `notFound`. */
+  roleToStop(operationId: string): Role {
+    return this.#running.get(operationId)?.roleToStop ?? roleToStop(this.get(operationId).kind);
   }
 
   /** Asks the operation to stop, and waits until it has. Throws FailureError `notFound`. */

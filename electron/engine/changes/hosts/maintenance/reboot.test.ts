@@ -1,7 +1,11 @@
 /** The hosts here are objects. No test may pass a host of `synod lab up` to a real reboot: it is this computer. */
+import { once } from 'node:events';
+import { createRouterClient } from '@orpc/server';
 import { expect, test } from 'vitest';
 import type { MachineIdentity } from '../../../state/computer/identity.ts';
-import { FailureError } from '../../../state/failures/failure.ts';
+import { asPerson } from '../../../state/computer/person.ts';
+import { FailureError, failureOf } from '../../../state/failures/failure.ts';
+import { operationHandlers } from '../../../state/routes.ts';
 import { sha256 } from '../../install/host/inspect-host.ts';
 import { fleetContext } from '../../runner/fleet-under-test.ts';
 import { beginChange } from '../../runner/runner.ts';
@@ -66,7 +70,7 @@ function fleet(second: Partial<MachineIdentity> & { isOfLab?: boolean; isInMaint
     if (failure !== null) throw new FailureError(failure);
     return steps.map(({ host, step }) => `${host}: ${step}`);
   };
-  return { state, reboot, store: deps.store };
+  return { state, reboot, store: deps.store, deps };
 }
 
 const whole = (...names: string[]) =>
@@ -152,4 +156,22 @@ test('a continued reboot checks its host again', async () => {
   state.fails = (act) => act === 'check a';
   await expect(reboot()).rejects.toThrow('check failed');
   expect(state.did).not.toContain('reboot a');
+});
+
+test.each([
+  [null, 'stopped'],
+  ['upgrade', 'roleNeeded'],
+])('an operator who stops a reboot with the command %j gets: %s', async (command, expected) => {
+  const { state, deps } = fleet();
+  state.boots = false;
+  const pause = (signal: AbortSignal) => once(signal, 'abort').then(() => signal.throwIfAborted());
+  const order = { hostIds: [idOf('a')], command, forMs: 60_000, waitMs: 60_000, allowsDegraded: false };
+  const { operationId } = await beginChange({ ...deps, pause }, rebootChange, { order });
+  await expect.poll(() => state.did).toContain('reboot a');
+  const { stop } = createRouterClient(operationHandlers(deps.operations, deps.audit, deps.store));
+  const result = await asPerson({ name: 'olga', role: 'operator' }, () => stop({ operationId })).then(
+    () => 'stopped',
+    (error: unknown) => failureOf(error).kind,
+  );
+  expect(result).toBe(expected);
 });

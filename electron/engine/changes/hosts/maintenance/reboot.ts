@@ -1,6 +1,7 @@
 /** Reboots hosts one after another. It reaches them only through `hostOf`, so its tests cannot reboot anything. */
 
 import { formatDuration, formatList } from '../../../../../cluster-node/shared/contract/common/wording.ts';
+import { rulesOfChange } from '../../../../contract/change-kinds.ts';
 import type { RebootRequest } from '../../../../contract/changes/maintenance.ts';
 import { type MachineIdentity, isSameOsInstallation } from '../../../state/computer/identity.ts';
 import { FailureError, failureOf, isAbort } from '../../../state/failures/failure.ts';
@@ -84,6 +85,7 @@ export const rebootChange: Change<Order, { hosts: HostFacts[]; before: Progress 
       cluster: null,
       lock: 'ignore',
       touches: { reserves: order.hostIds, changes: ['nodes'] },
+      roleToStop: rulesOfChange({ ...order, kind: 'hostReboot' }).role,
       warnings: left.flatMap(({ remarks }) => remarks),
       resume: { key: keyOf(order), progress },
       steps: [
