@@ -5,8 +5,10 @@ import { whatIfCalls } from '../../contract/drills/what-if.ts';
 import type { HostContext } from '../hosts/registry/context.ts';
 import { type IncidentFactsDeps, gatherIncidentFacts } from '../incidents/causes/causes.ts';
 import { drillGrammar } from './file/grammar.ts';
+import { tryOrNull } from '../state/basics/attempt.ts';
 import { currentPerson } from '../state/computer/person.ts';
 import { requireRole } from '../state/failures/role-needed.ts';
+import type { FleetStore } from '../state/store/store.ts';
 import { parseDrill, roleForDrill } from './file/drill-file.ts';
 import { deleteDrill, listDrills, saveDrill } from './library/drill-library.ts';
 import type { DrillService } from './library/drills.ts';
@@ -23,13 +25,27 @@ function permitted<File extends Pick<DrillInput, 'text' | 'source'>>(file: File)
   return file;
 }
 
+/** Nobody may discard a saved drill that they could not save again. Throws FailureError `roleNeeded`. */
+function requireRoleToDiscard(store: FleetStore, name: string): void {
+  const saved = listDrills(store).find((drill) => drill.isSaved && drill.name === name);
+  if (saved === undefined) return;
+  const role = tryOrNull(() => roleForDrill(parseDrill(saved.text, name))) ?? 'admin';
+  requireRole(currentPerson(), role, `Replacing or deleting the drill ${name}`);
+}
+
 /** `shown` removes what the caller must not see, before it is drawn. */
 export function drillHandlers({ store }: HostContext, drills: DrillService, shown: <Value>(value: Value) => Value) {
   const os = implement(drillCalls);
   return os.router({
     list: os.list.handler(() => listDrills(store)),
-    save: os.save.handler(({ input }) => saveDrill(store, permitted(input))),
-    delete: os.delete.handler(({ input }) => deleteDrill(store, input.name)),
+    save: os.save.handler(({ input }) => {
+      requireRoleToDiscard(store, parseDrill(input.text, input.source).name);
+      return saveDrill(store, permitted(input));
+    }),
+    delete: os.delete.handler(({ input }) => {
+      requireRoleToDiscard(store, input.name);
+      return deleteDrill(store, input.name);
+    }),
     findCommands: os.findCommands.handler(() => drills.findCommands().then(() => null)),
     grammar: os.grammar.handler(() => drillGrammar),
     check: os.check.handler(({ input }) => drills.preview(input)),

@@ -130,6 +130,17 @@ it('refuses an operator the drills that do what only admins may', async () => {
   }
 });
 
+it('keeps an operator from replacing or deleting a drill that only an admin can save', async () => {
+  const { as } = await startIdleEngine();
+  const file = (step: string) => ({ text: `name: ours\nsteps:\n  - ${step}\n`, source: 'ours.yaml', replace: true });
+  await as('admin').drills.save(file('replace: follower'));
+  const refusal = { data: { kind: 'roleNeeded', neededRole: 'admin' } };
+  await expect(as('operator').drills.save(file('wait: 1 s'))).rejects.toMatchObject(refusal);
+  await expect(as('operator').drills.delete({ name: 'ours' })).rejects.toMatchObject(refusal);
+  await as('admin').drills.save(file('wait: 1 s'));
+  await as('operator').drills.delete({ name: 'ours' });
+});
+
 it('ends an open stream when its person loses the role', async () => {
   const { clientOf } = await startIdleEngine();
   let person = personWith('admin');
