@@ -65,6 +65,7 @@ function openLastingEngine(stateDir: string, { isDemo = false } = {}): Promise<E
 export async function runDemoConsole(stateDir: string): Promise<Omit<RunningConsole, 'failed'> & { engine: Engine }> {
   const engine = await openLastingEngine(stateDir, { isDemo: true });
   const server = await serveOn(ANY_LOCAL_PORT, stateDir, engine);
+  await engine.people.setAddress({ origin: server.origin, isFixed: false });
   const socket = await openEngineSocket(engine, stateDir, { newUrl: server.newUrl });
   const close = async (): Promise<void> => {
     await server.close();
