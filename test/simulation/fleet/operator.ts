@@ -60,6 +60,8 @@ export class Operator {
   #lostComputerAtMs = Number.NEGATIVE_INFINITY;
   /** Counts the commands that have not ended, also those that still ask. */
   #giving = 0;
+  /** Counts the running calls that may write to the hosts' audit log without an order. */
+  #auditing = 0;
   #console: SimulatedConsole | null = null;
 
   constructor(
@@ -75,6 +77,16 @@ export class Operator {
   /** Starts the console again if it was killed. Throws ConsoleKilled, and what the calls throw. */
   async use<T>(work: (calls: Calls) => T | Promise<T>): Promise<T> {
     return (await this.#open()).use(work);
+  }
+
+  /** For a call that may change nothing on the hosts but their audit log. */
+  useAudited<T>(work: (calls: Calls) => T | Promise<T>): Promise<T> {
+    return this.#audited(() => this.use(work));
+  }
+
+  async #audited<T>(work: () => Promise<T>): Promise<T> {
+    this.#auditing += 1;
+    return await work().finally(() => (this.#auditing -= 1));
   }
 
   /** The commands that were sent and have not ended. */
@@ -154,7 +166,8 @@ export class Operator {
     story.tell(`${this.name}: ${order.title}`);
     if (order.offered !== undefined) story.count(`orders of ${order.offered}`);
     const seat = await console.use(seatAt);
-    const preview = await console.use(() => order.preview(seat));
+    const ask = () => console.use(() => order.preview(seat));
+    const preview = await (order.savesSettings ? this.#audited(ask) : ask());
     if (
       order === abandon &&
       preview.refusals?.length &&
@@ -215,7 +228,9 @@ export class Operator {
       },
       onScript: ({ name, effect, host }) => {
         story.note(`${this.name}:       ${name} on ${host}`);
-        if (effect === 'changes' && this.#underWay.size === 0 && !(name === 'fenceData' && this.#checks.mayFence))
+        const isExpected =
+          (name === 'fenceData' && this.#checks.mayFence) || (name === 'changeAuditLog' && this.#auditing > 0);
+        if (effect === 'changes' && this.#underWay.size === 0 && !isExpected)
           story.fail('looking changes nothing', `${this.name} ran ${name} on ${host} without an order`);
         this.#watchRecoveries({ script: name, host });
         this.#reach(null);
@@ -273,8 +288,8 @@ export class Operator {
 export async function shareKey(from: Operator, to: Operator): Promise<void> {
   const passphrase = 'a simulated passphrase';
   const clusterId = (await from.look()).found?.clusterId ?? CLUSTER;
-  const { sealed } = await from.use((calls) => calls.clusters.exportKeys({ clusterId, passphrase }));
-  await to.use((calls) => calls.clusters.importKeys({ sealed, passphrase }));
+  const { sealed } = await from.useAudited((calls) => calls.clusters.exportKeys({ clusterId, passphrase }));
+  await to.useAudited((calls) => calls.clusters.importKeys({ sealed, passphrase }));
 }
 
 export async function seatAt(calls: Calls, cluster = CLUSTER): Promise<Seat> {

@@ -61,6 +61,8 @@ export interface Preview {
 
 export interface Order {
   readonly title: string;
+  /** It saves settings before its preview, which the hosts' audit log records. */
+  readonly savesSettings?: true;
   /** The kind of the action, if the console has offered it. */
   readonly offered?: string;
   readonly preview: (seat: Seat) => Preview | Promise<Preview>;

@@ -103,6 +103,7 @@ export function configure(maxTxnOps: number): Order {
 export function setQuota(mebibytes: number): Order {
   return {
     title: `set the quota to ${mebibytes} MiB and apply`,
+    savesSettings: true,
     preview: atCluster(async (seat) => {
       const settings = { quotaBytes: mebibytes << 20 };
       await seat.calls.clusters.configure({ clusterId: seat.clusterId, ...TIMEOUTS, settings });
