@@ -137,7 +137,10 @@ function nameOfSubject(subject: string): string {
 /** With the provider's error code, such as `invalid_client`, or the network's error. Never with a token. */
 function describe(error: unknown): string {
   if (!(error instanceof Error)) return 'unknown error';
-  const code = 'error' in error && typeof error.error === 'string' ? error.error.slice(0, 100) : null;
+  // A provider refuses a client's secret in a header, not in the body.
+  const answer = error instanceof oidc.WWWAuthenticateChallengeError ? (error.cause[0]?.parameters ?? {}) : error;
+  const code = 'error' in answer && typeof answer.error === 'string' ? answer.error.slice(0, 100) : null;
+  if (code === 'invalid_client') return `the provider refuses the console's client ID or secret (${code})`;
   const status = 'status' in error && typeof error.status === 'number' ? `HTTP ${error.status}` : null;
   const detail = code ?? status ?? (error.cause instanceof Error ? error.cause.message : null);
   return detail === null ? error.message : `${error.message} (${detail})`;
