@@ -77,15 +77,13 @@ export function parseDrill(text: string, source: string, pace: ClusterTiming = D
   };
 }
 
-const ADMIN_VERBS = new Set(['run', 'add', 'remove', 'replace']);
-
 /**
- * Commands and changes of members need an admin. So does a probe with an address of its own, because the engine's
- * computer would ask it, and may reach more than its users do.
+ * Besides some steps, a probe with an address of its own needs an admin, because the engine's computer would ask it,
+ * and may reach more than its users do.
  */
 export function roleForDrill({ steps, probes }: Drill): Role {
   const isOrdinary =
-    steps.every(({ verb }) => !ADMIN_VERBS.has(verb)) &&
+    steps.every(({ verb }) => drillStepKinds[verb]?.role === 'operator') &&
     probes.every(({ question }) => question.kind === 'promql' && question.server === null);
   return isOrdinary ? 'operator' : 'admin';
 }

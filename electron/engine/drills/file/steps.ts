@@ -17,6 +17,7 @@ import { type Action, actionSchema } from '../../../contract/changes/actions.ts'
 import type { DrillGrammarEntry } from '../../../contract/drills/drills.ts';
 import { parseBandwidthInput, parseSizeInput } from '../../../contract/basics/quantities.ts';
 import { labelOf } from '../../../contract/model/labels.ts';
+import type { Role } from '../../../contract/model/person.ts';
 import {
   FAULT_CLIENTS_HELP,
   FAULT_LAYER_HELP,
@@ -43,6 +44,8 @@ type Takes = Pick<DrillGrammarEntry, 'values' | 'names'>;
 
 interface StepKind {
   readonly about: string;
+  /** Who may run a drill with this step. Commands and changes of members need an admin. */
+  readonly role: Exclude<Role, 'viewer'>;
   readonly takes: Takes;
   /** The entries that the step accepts besides its verb. */
   readonly settings: readonly DrillGrammarEntry[];
@@ -104,11 +107,15 @@ const faultAims = { links: theirLinks, clients: theirClients, node: nodeId, node
 export const drillStepKinds: Readonly<Record<string, StepKind>> = {
   wait: {
     about: 'waits; the seed picks a time from a range',
+    role: 'operator',
     takes: { values: ['3 s', '2 to 5 s'] },
     settings: [],
     read: readWait,
   },
-  until: plain('waits for an event', word(drillEvents), ({ is }) => ({ kind: 'until', event: is })),
+  until: {
+    ...plain('waits for an event', word(drillEvents), ({ is }) => ({ kind: 'until', event: is })),
+    role: 'operator',
+  },
   isolate: injecting('partition', around('isolate'), 'cuts the nodes off from the others'),
   mute: injecting('partition', around('mute'), 'the nodes can receive messages but cannot send them'),
   deafen: injecting('partition', around('deafen'), 'the nodes can send messages but cannot receive them'),
@@ -123,6 +130,7 @@ export const drillStepKinds: Readonly<Record<string, StepKind>> = {
   partition: injecting('partition', shapeOrNodes),
   'pause client': {
     about: 'pauses the client that holds a lock',
+    role: 'operator',
     takes: { values: ['lock holder'] },
     settings: [
       entryOf('for', faultTtlSetting),
@@ -137,6 +145,7 @@ export const drillStepKinds: Readonly<Record<string, StepKind>> = {
   },
   run: {
     about: 'runs your own command; a host holds the undo command',
+    role: 'admin',
     takes: { values: ['COMMAND'] },
     settings: [
       { name: 'undo', about: 'the command that ends the fault', values: ['COMMAND'] },
@@ -146,7 +155,7 @@ export const drillStepKinds: Readonly<Record<string, StepKind>> = {
     ],
     read: readCustomFault,
   },
-  heal: plain('ends all faults', word(['all']), () => ({ kind: 'heal' })),
+  heal: { ...plain('ends all faults', word(['all']), () => ({ kind: 'heal' })), role: 'operator' },
   restart: { ...acting('nodeRestart', nodeId), about: 'restarts a node' },
   failover: {
     ...acting(
@@ -155,10 +164,14 @@ export const drillStepKinds: Readonly<Record<string, StepKind>> = {
     ),
     about: 'transfers leadership to a node',
   },
-  add: { about: 'permanently adds a node on a host', takes: aHost, settings: [], read: readAddition },
-  remove: plain('deletes a node and its data', oneNode, (leaves) => ({ kind: 'members', leaves, comesOn: null })),
+  add: { about: 'permanently adds a node on a host', role: 'admin', takes: aHost, settings: [], read: readAddition },
+  remove: {
+    ...plain('deletes a node and its data', oneNode, (leaves) => ({ kind: 'members', leaves, comesOn: null })),
+    role: 'admin',
+  },
   replace: {
     about: 'deletes a node and adds a new one',
+    role: 'admin',
     takes: oneNode.takes,
     settings: [{ name: 'on', about: 'the host of the new node', ...aHost, isOptional: true }],
     read: readReplacement,
@@ -191,7 +204,11 @@ function readReplacement(given: DrillFileSection, verb: string): DrillStepPlanne
   );
 }
 
-function plain<T extends object>(about: string, aim: Aim<T>, moveOf: (found: T) => DrillAction): StepKind {
+function plain<T extends object>(
+  about: string,
+  aim: Aim<T>,
+  moveOf: (found: T) => DrillAction,
+): Omit<StepKind, 'role'> {
   return { about, settings: [], ...refined(aim, moveOf) };
 }
 
@@ -216,6 +233,7 @@ function acting(
   settings: Record<string, FaultSetting> = {},
 ): Omit<StepKind, 'about'> {
   return {
+    role: 'operator',
     takes: aim.takes,
     settings: Object.entries(settings).map(([key, setting]) => entryOf(key, setting)),
     read: (given, verb) => {
