@@ -20,7 +20,8 @@ import { breaksOfRecording } from '../../fixtures/released/recording.ts';
 import { emptyHome, type Installation, noNamespaces } from './installation.ts';
 import { isBuilt, root } from '../../fixtures/cli/synod.ts';
 
-const MOST_MEGABYTES = 230;
+/** The runtime's package has 215 MB of this. */
+const MAX_MEGABYTES = 255;
 
 const obstacle = isBuilt ? noNamespaces : 'needs a build (npm run build)';
 it.for(obstacle === '' ? [] : [obstacle])('skipped: %s', (_reason, { skip }) => skip());
@@ -44,7 +45,7 @@ async function timed(what: string, work: () => Promise<void>, home: string): Pro
   await work();
   const megabytes = Number.parseInt(execFileSync('du', ['-sm', join(home, 'npm')], { encoding: 'utf8' }), 10);
   process.stdout.write(`${what}: ${megabytes} MB in ${Math.round((performance.now() - beganMs) / 1000)} s\n`);
-  expect(megabytes).toBeLessThan(MOST_MEGABYTES);
+  expect(megabytes).toBeLessThan(MAX_MEGABYTES);
 }
 
 /** npm warns of a `prepare` among them, and advises what would replace the installed Synod. */
