@@ -58,7 +58,7 @@ export class LiveFleet {
   readonly #generations = new Map<string, number>();
   readonly #trends = new Map<string, IncidentTrends>();
   /** Keyed by operation, oldest first. */
-  readonly #runningChanges = new Map<string, Pick<Operation, 'clusterId' | 'title'>>();
+  readonly #runningChanges = new Map<string, Pick<Operation, 'clusterId' | 'title'> & { who: string | undefined }>();
   /** Clusters that no caller has needed yet. Their hosts are not connected, and their state is unknown. */
   readonly #unmonitored = new Set<string>();
   #tickedAtUnixMs: number | null = null;
@@ -214,7 +214,7 @@ export class LiveFleet {
 
   #noticeChange({ operationId, kind, clusterId, title, endedAtUnixMs }: Operation): void {
     if (endedAtUnixMs === null && (isPlannedOperationKind(kind) || kind === 'clusterDestroy'))
-      this.#runningChanges.set(operationId, { clusterId, title });
+      this.#runningChanges.set(operationId, { clusterId, title, who: this.#options.operations.startedBy(operationId) });
     else this.#runningChanges.delete(operationId);
   }
 
@@ -309,6 +309,7 @@ export class LiveFleet {
       leaderSinceUnixMs: null,
       consoleProbes: this.#options.probes.paths(cluster.clusterId),
       runningChange: (others.runningElsewhere ?? running)?.title,
+      runningChangeBy: (others.runningElsewhere ?? running)?.who,
       operations: audit.logs.operations(cluster.clusterId),
       stops: audit.logs.stops(cluster.clusterId),
       storedChanges: unfinishedChangesOf(store, cluster.clusterId, clock()),

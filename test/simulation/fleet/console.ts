@@ -210,7 +210,7 @@ function startEngine({ name, world, watcher, release }: ConsoleDeps, process: Vi
       .use(trackCalls(control.shared.background))
       .use(control.gate)
       .router(control.handlers),
-    { context: asOwner },
+    { context: (given: Partial<CallContext>) => ({ ...asOwner, ...given }) },
   );
   const { operations, observations, seeds } = control.shared;
   return { calls, store, seeds, fleet: control.fleet, operations, observations, close: control.close, outlived };

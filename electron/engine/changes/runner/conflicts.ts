@@ -1,5 +1,4 @@
 /** Detects if another operation is changing a cluster. Commands share the engine, so check right before a change. */
-import type { Operation } from '../../../contract/model/model.ts';
 import { FailureError } from '../../state/failures/failure.ts';
 import { type Advice, asNextStep } from '../../state/failures/pure/advice.ts';
 import {
@@ -8,6 +7,7 @@ import {
   type OperationManager,
   type OperationSpec,
   type RunningOperation,
+  titleWithAuthor,
 } from '../../state/operations/operations.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 
@@ -47,7 +47,7 @@ export function conflictsWithOperation(
 export function findConflictingOperation(
   operations: Pick<OperationManager, 'running'>,
   claimant: ConflictCandidate,
-): Operation | null {
+): RunningOperation | null {
   const running = operations.running();
   const whole = running.find(({ operationId }) => operationId === claimant.askedBy)?.partOf;
   return running.find((other) => other.operationId !== whole && conflictsWithOperation(claimant, other)) ?? null;
@@ -59,7 +59,8 @@ export function conflictRefusals(operations: Pick<OperationManager, 'running'>, 
   return other === null ? [] : [describeRunningOperation(other)];
 }
 
-const describeRunningOperation = ({ title }: Operation) => `"${title}" is still running; wait for it to finish.`;
+const describeRunningOperation = ({ title, startedBy }: RunningOperation) =>
+  `"${title}"${startedBy ? ` by ${startedBy}` : ''} is still running; wait for it to finish.`;
 
 /** Throws FailureError `busy`. */
 export function refuseIfConflicting(operations: Pick<OperationManager, 'running'>, claimant: ConflictCandidate): void {
@@ -67,7 +68,8 @@ export function refuseIfConflicting(operations: Pick<OperationManager, 'running'
   if (other !== null) throw operationConflictError(other, claimant.cluster);
 }
 
-export function operationConflictError({ title }: Operation, cluster: ConflictCandidate['cluster']): FailureError {
+export function operationConflictError(other: RunningOperation, cluster: ConflictCandidate['cluster']): FailureError {
+  const title = titleWithAuthor(other);
   return new FailureError({
     kind: 'busy',
     message: cluster

@@ -3,6 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { Operation } from '../../../contract/model/model.ts';
 import type { HostReader } from '../../hosts/port/host-port.ts';
 import { nodeIdOf } from '../../monitoring/status/observed-under-test.ts';
+import { asPerson } from '../../state/computer/person.ts';
 import { FailureError, failureOf } from '../../state/failures/failure.ts';
 import { advice } from '../../state/failures/pure/advice.ts';
 import { type StoredCluster } from '../../state/store/records.ts';
@@ -234,6 +235,13 @@ describe('the call fails, and nothing happens,', () => {
     expect(await refusal({ touches: { needs: ['node n-1'] } })).toMatchObject({ kind: 'busy' });
     expect(await refusal({ touches: { needs: ['data'] } })).toBeNull();
     expect(await refusal({}, { askedBy: operationId })).toBeNull();
+  });
+
+  it("during a team member's operation, and names them", async () => {
+    await asPerson({ name: 'olga', role: 'operator' }, other);
+    expect(await refusal({})).toMatchObject({
+      message: 'orders is busy with another operation: Back up, started by olga.',
+    });
   });
 
   it('while its lab is taken down, but not beside work on other clusters', async () => {

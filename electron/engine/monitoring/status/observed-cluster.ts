@@ -116,6 +116,8 @@ export interface ObservedCluster extends OtherConsoleActivity {
   readonly consoleProbes?: readonly ConsoleProbePath[];
   /** The title of the change that this or another console is making. */
   readonly runningChange?: string | undefined;
+  /** Who makes that change. undefined: this console's owner. */
+  readonly runningChangeBy?: string | undefined;
   /** The operations of all consoles, oldest first. */
   readonly operations?: readonly LoggedOperation[];
   /** Who has stopped nodes on purpose, by node id. */

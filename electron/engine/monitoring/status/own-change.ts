@@ -8,8 +8,8 @@ import { unfinishedWorkOf } from './unfinished.ts';
 type ManagedChange = OngoingClusterChange & { readonly advice: Advice; readonly unfinishedAt?: number };
 
 export function managedChangeOf(status: ClusterStatus): ManagedChange | null {
-  const { runningChange: running, runningElsewhere } = status;
-  const by = runningElsewhere ? ` by ${runningElsewhere.who}` : '';
+  const { runningChange: running, runningChangeBy } = status;
+  const by = runningChangeBy ? ` by ${runningChangeBy}` : '';
   const held = maintenanceOf(status);
   const away = held && { nodeId: held.nodeId };
   if (running)

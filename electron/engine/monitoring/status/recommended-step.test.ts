@@ -114,6 +114,11 @@ describe("Synod's own work", () => {
   const { cluster } = observedExample({ voters: 3 });
   const kindsOf = ({ wayOut }: ReturnType<typeof viewOf>) => wayOut?.remedies?.map(({ kind }) => kind);
 
+  it('names the person who makes it', () => {
+    const { health } = viewOf([{}, {}, {}], { runningChange: 'Restart orders', runningChangeBy: 'olga' });
+    expect(health.headline).toContain('“Restart orders” by olga is running');
+  });
+
   it('needs no advice while it runs, and can be continued or abandoned afterwards', () => {
     const growing = [
       { sample: { configuration: { configId: 2, voters: [1, 2, 3], learners: [4] } } },

@@ -12,7 +12,7 @@ import { roleToStop } from '../../../contract/state/operations.ts';
 import { tryOrNull } from '../basics/attempt.ts';
 import { type Remedy } from '../../../contract/model/remedies.ts';
 import { streamLatestValues } from '../basics/latest.ts';
-import { asPerson, currentPerson } from '../computer/person.ts';
+import { asPerson, currentPerson, currentTeamMember } from '../computer/person.ts';
 import { FailureError, failureOf, isAbort } from '../failures/failure.ts';
 import { remediesOf } from '../failures/pure/advice.ts';
 import { newId } from '../store/ids.ts';
@@ -78,12 +78,18 @@ export interface OperationSpec {
   readonly roleToStop?: Role | undefined;
 }
 
-export type RunningOperation = Operation & Pick<Entry, 'reserves' | 'changes' | 'partOf'>;
+export type RunningOperation = Operation & Pick<Entry, 'reserves' | 'changes' | 'partOf' | 'startedBy'>;
+
+/** Such as "Restart orders, started by ann". */
+export const titleWithAuthor = ({ title, startedBy }: Pick<RunningOperation, 'title' | 'startedBy'>) =>
+  startedBy === undefined ? title : `${title}, started by ${startedBy}`;
 
 interface Entry extends Pick<OperationSpec, 'partOf' | 'roleToStop'> {
   readonly operation: Operation;
   readonly reserves: string[];
   readonly changes: readonly ClusterResource[];
+  /** The team member who began it. undefined: the state folder's owner, or the engine itself. */
+  readonly startedBy?: string | undefined;
   readonly abort: AbortController;
   done: Promise<void>;
 }
@@ -131,7 +137,7 @@ export class OperationManager {
     const abort = new AbortController();
     if (this.#isClosed) abort.abort();
     const { partOf, reserves = [], changes = NON_DATA_RESOURCES } = spec;
-    const scope = { partOf, changes, reserves: [...reserves] };
+    const scope = { partOf, changes, reserves: [...reserves], startedBy: currentTeamMember() };
     const entry = { operation, ...scope, roleToStop: spec.roleToStop, abort, done: Promise.resolve() };
     if (partOf && spec.clusterId) this.#running.get(partOf)?.reserves.push(spec.clusterId);
     this.#running.set(operation.operationId, entry);
@@ -281,9 +287,14 @@ export class OperationManager {
 
   /** All running operations, oldest first. */
   running(): RunningOperation[] {
-    return [...this.#running.values()].map(({ operation, reserves, changes, partOf }) =>
-      structuredClone({ ...operation, reserves, changes, partOf }),
+    return [...this.#running.values()].map(({ operation, reserves, changes, partOf, startedBy }) =>
+      structuredClone({ ...operation, reserves, changes, partOf, startedBy }),
     );
+  }
+
+  /** undefined: no team member began the operation, or it has ended. */
+  startedBy(operationId: string): string | undefined {
+    return this.#running.get(operationId)?.startedBy;
   }
 
   /** Yields the operation now and after each change, until it ends. Throws FailureError `notFound`. */

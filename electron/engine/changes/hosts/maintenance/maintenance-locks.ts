@@ -19,7 +19,11 @@ import { maintenanceOf } from '../../../monitoring/status/maintenance.ts';
 import type { MemberStatus } from '../../../monitoring/status/member-status.ts';
 import { asNextStep, joinAdvice } from '../../../state/failures/pure/advice.ts';
 import { FailureError, failureOf } from '../../../state/failures/failure.ts';
-import type { OperationManager, StepProgressReporter } from '../../../state/operations/operations.ts';
+import {
+  type OperationManager,
+  type StepProgressReporter,
+  titleWithAuthor,
+} from '../../../state/operations/operations.ts';
 import type { StoredCluster, StoredMember } from '../../../state/store/records.ts';
 import type { FleetStore } from '../../../state/store/store.ts';
 import { requestMaintenanceLock } from '../../runner/ask-for-lock.ts';
@@ -167,7 +171,8 @@ export class MaintenanceLocks {
     const { store, operations, refuseWhileHeld } = this.#deps;
     const cluster = store.cluster(clusterId);
     const running = findConflictingOperation(operations, { cluster });
-    if (running) return { kind: 'held', reason: `${cluster.name} is busy with another operation: ${running.title}.` };
+    if (running)
+      return { kind: 'held', reason: `${cluster.name} is busy with another operation: ${titleWithAuthor(running)}.` };
     return refuseWhileHeld(cluster).then(
       () => null,
       (error: unknown) => ({ kind: 'held', reason: failureOf(error).message }),

@@ -60,6 +60,15 @@ describe('the audit log of a cluster', () => {
     },
   );
 
+  story('agrees with the status and a refusal on which team member runs a change', async (ann) => {
+    const request = { kind: 'clusterRestart', clusterId: ann.clusterId } as const;
+    const person = () => ({ name: 'olga', role: 'operator' }) as const;
+    await ann.use((calls) => calls.changes.run({ request }, { context: { person } }));
+    await ann.view(({ health }) => health.headline.includes('“Restart main” by olga is running'));
+    await expect(ann.restart()).rejects.toThrow('Restart main, started by olga');
+    expect(await ann.calls.audit.list({ limit: 1 })).toMatchObject([{ kind: 'clusterRestart', who: 'olga' }]);
+  });
+
   story('says that newer entries may be missing while no host answers', async (ann, stage) => {
     stage.powerOff(2, 3);
     await ann.reopen();
