@@ -115,7 +115,7 @@ async function runConsole(stateDir: string, options: ServeOptions): Promise<Runn
     const onEnd = () => void (isClosed || (backed = back().catch(reject)));
     backing = await backingOf(stateDir, () => (isClosed ? null : server.newUrl()), onEnd);
     await backing.signIns
-      .setAddress({ origin: server.origin, isFixed: options.port !== 0 })
+      .setAddress({ origin: server.origin, isFixed: options.url !== undefined })
       .catch((error: unknown) => printNote(`People may be unable to sign in. ${errorReason(error)}`));
   };
   const close = async (): Promise<void> => {

@@ -29,6 +29,8 @@ const contentSchema = z.object({
   /** The console's last fixed address, for links that are made while it does not run. */
   origin: z.string().nullable(),
   people: z.array(z.object({ name: z.string(), role: roleSchema })).readonly(),
+  /** Names that single sign-on has admitted, so that they can be removed after their sessions have ended. */
+  admitted: z.array(z.string()).readonly(),
   /** Names that no group admits. */
   removed: z.array(z.string()).readonly(),
   links: z.array(z.object({ hash: z.string(), name: z.string(), expiresAtUnixMs: z.number() })).readonly(),
@@ -36,7 +38,15 @@ const contentSchema = z.object({
 });
 export type StoredPeople = z.infer<typeof contentSchema>;
 
-const EMPTY: StoredPeople = { version: 1, origin: null, people: [], removed: [], links: [], sessions: [] };
+const EMPTY: StoredPeople = {
+  version: 1,
+  origin: null,
+  people: [],
+  admitted: [],
+  removed: [],
+  links: [],
+  sessions: [],
+};
 
 export function sessionEndUnixMs({ sso, beganAtUnixMs, usedAtUnixMs }: StoredSession): number {
   return sso ? beganAtUnixMs + MAX_SSO_SESSION_MS : usedAtUnixMs + MAX_IDLE_MS;
@@ -103,7 +113,8 @@ function load(path: string): StoredPeople {
       {
         kind: 'storeCorrupt',
         message: `The list of people in ${path} cannot be read: ${reason}.`,
-        nextStep: 'Restore the file from a backup, or move it away and add the people again.',
+        nextStep:
+          'Restore the file from a backup, or move it away and add the people again. Groups at the sign-in provider then admit removed people too, so check them first.',
       },
       { cause },
     );

@@ -167,6 +167,15 @@ describe('single sign-on', () => {
     expect(roleOf(await withSso('bob@example.org', 'operator'))).toBe('viewer');
   });
 
+  it('removes a member of a group whose session has ended, but no name that it has never seen', async () => {
+    await withSso('bob@example.org', 'operator');
+    nowUnixMs += DAY_MS;
+    await restart();
+    await expect(people.remove({ name: 'bop@example.org' })).rejects.toThrow('not on the list');
+    await people.remove({ name: 'bob@example.org' });
+    expect(await withSso('bob@example.org', 'operator')).toBeNull();
+  });
+
   it('ends when the console gets other roles for its groups', async () => {
     const secret = (await withSso('bob@example.org', 'admin')) as string;
     expect(people.sessions.personOf({ secret, ssoRules: 'other rules' })).toBeNull();

@@ -22,7 +22,7 @@ interface PeopleDeps {
 
 export interface ConsoleAddress {
   readonly origin: string;
-  /** The console will have the same address after a restart. */
+  /** The address was configured, so it also holds while the console does not run. */
   readonly isFixed: boolean;
 }
 
@@ -43,7 +43,7 @@ export class People {
     return this.#file.close();
   }
 
-  /** Sets the address in links. The owner's own console, on a free port, does not replace the team's. */
+  /** Sets the address in links. The owner's own console does not replace the team's. */
   async setAddress(address: ConsoleAddress): Promise<void> {
     if (address.isFixed || !this.#address?.isFixed) this.#address = address;
     if (address.isFixed)
@@ -102,12 +102,13 @@ export class People {
   remove({ name, why }: NamedPerson): Promise<void> {
     const isOther = (one: { name: string }) => one.name !== name;
     return this.#deps.audit.act({ kind: 'personRemove', title: `Remove ${name}`, why }, () =>
-      this.#file.change(({ people, links, sessions, removed }) => {
-        if (people.every(isOther) && sessions.every(isOther)) throw notListedError(name);
+      this.#file.change(({ people, links, sessions, admitted, removed }) => {
+        if (people.every(isOther) && !admitted.includes(name)) throw notListedError(name);
         return {
           people: people.filter(isOther),
           links: links.filter(isOther),
           sessions: sessions.filter(isOther),
+          admitted: admitted.filter((one) => one !== name),
           removed: [...removed, name],
         };
       }),
@@ -142,6 +143,6 @@ function notListedError(name: string): FailureError {
   return new FailureError({
     kind: 'notFound',
     message: `${name} is not on the list of people. Nothing was changed.`,
-    nextStep: 'Check the name. If they have their role from a group, add them to the list first.',
+    nextStep: 'Check the name, or add the person first.',
   });
 }

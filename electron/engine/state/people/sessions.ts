@@ -168,10 +168,10 @@ export class PersonSessions {
   ): Promise<{ person: Person; secret: string } | null> {
     let opened: { person: Person; secret: string } | null = null;
     await this.#deps.file.change((stored) => {
-      const admitted = admit(stored);
-      const person = admitted && personIn(stored, admitted.name, admitted.sso?.groupRole);
-      if (admitted === null || person === null) return null;
-      const { name, sso, links = stored.links } = admitted;
+      const visitor = admit(stored);
+      const person = visitor && personIn(stored, visitor.name, visitor.sso?.groupRole);
+      if (visitor === null || person === null) return null;
+      const { name, sso, links = stored.links } = visitor;
       const [secret, nowUnixMs] = [newSignInSecret(), this.#deps.clock()];
       const session = {
         hash: hashOfSignInSecret(secret),
@@ -183,7 +183,11 @@ export class PersonSessions {
       const own = stored.sessions.filter((one) => one.name === name).sort((a, b) => b.usedAtUnixMs - a.usedAtUnixMs);
       const surplus = new Set(own.slice(MAX_SESSIONS_PER_PERSON - 1));
       opened = { person, secret };
-      return { links, sessions: [...stored.sessions.filter((one) => !surplus.has(one)), session] };
+      return {
+        links,
+        admitted: sso ? [...new Set(stored.admitted).add(name)] : stored.admitted,
+        sessions: [...stored.sessions.filter((one) => !surplus.has(one)), session],
+      };
     });
     return opened;
   }
