@@ -42,7 +42,7 @@ export const historyCommands = [
         'show only entries that contain all of these words; the commands recorded in each entry are searched too',
       '--from <time>':
         'show only entries from this time on: a relative time (15m, 3d), a time of day (14:02), or a date and time',
-      '--to <time>': 'show only entries up to this time, in the same format as --from',
+      '--to <time>': 'show only entries up to this time; a date means the start of that day',
       '--who <name>': 'show only entries of this person, such as "ann" or "ann@laptop"',
     },
     engine: 'reading',

@@ -81,7 +81,7 @@ export const auditQuerySchema = z.object({
   fromUnixMs: z.number().optional(),
   toUnixMs: z.number().optional(),
   /** The author's name, or its part before the "@". Ignores case. */
-  who: z.string().max(300).optional(),
+  who: z.string().trim().max(300).optional(),
   /** Does not ask the hosts first, so the newest entries of other consoles may be missing. */
   isFromCopy: z.boolean().default(false),
 });
