@@ -156,7 +156,9 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
       expect(entry).toContain('x-scheme-handler/synod');
       expect(await system.run('ls /usr/share/icons/hicolor/*/apps/synod.png')).not.toBe('');
       const wanted = await system.run('apt-cache depends --recurse --important --installed synod | grep -v "^ "');
-      const needed = await system.run(`for file in $(ldd /opt/Synod/synod /opt/Synod/resources/synod/runtime/bin/node |
+      // The runtime uses libatomic if it is installed, but does not need it (ADR 36).
+      const libraries = 'ldd /opt/Synod/synod; ldd /opt/Synod/resources/synod/runtime/bin/node | grep -v libatomic';
+      const needed = await system.run(`for file in $({ ${libraries}; } |
         awk '$3 ~ /^\\/(usr|lib)/ {print $3}'); do echo {,/usr}"\${file#/usr}"; done | sort -u | xargs dpkg -S | cut -d: -f1`);
       expect(needed.split('\n')).toEqual(expect.arrayContaining(['libc6', 'libgbm1']));
       expect(wanted.split('\n')).toEqual(expect.arrayContaining(['libasound2', ...needed.split('\n')]));
