@@ -171,7 +171,7 @@ export interface HeartbeatReply {
   readonly decidedUpTo: Slot;
   /** Whether this reply answers a heartbeat of the leader of the ballot `promised`. */
   readonly confirms: boolean;
-  /** An upper bound on the slots that the sender has decided by counting votes. Absent: it runs 0.8.0. */
+  /** An upper bound on the slots that the sender has decided by counting votes. Absent: its protocol has no invitations. */
   readonly knownUpTo?: Slot;
 }
 

@@ -31,7 +31,7 @@ export const HOME_INSTALL_FOLDER = '.synod';
 
 /**
  * The name of the library beside a runtime's executable. It replaces "libatomic.so.1" in the executable, so it must be no
- * longer than that. It starts with "node.part", because a console of 0.8.0 deletes no other file beside a runtime.
+ * longer than that. It starts with "node.part", so that every console deletes it with the runtime, also after a downgrade.
  */
 export const RUNTIME_LIBRARY_FILE = 'node.parts.so';
 
