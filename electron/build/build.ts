@@ -110,8 +110,10 @@ const cjs = (entry: string, outfile: string): BuildOptions => ({
   format: 'cjs',
 });
 
+/** Node's globals `Buffer` and `performance` are getters, and a node would call them several times for each put. */
 const nodeProgram: BuildOptions = {
   ...cjs('cluster-node/main/cli.ts', 'dist/node/synod-node.cjs'),
+  banner: { js: "'use strict';\nconst { Buffer, performance } = globalThis;" },
   plugins: [refuseTestCodePlugin(root), lowerPrivateFieldsPlugin],
   // The loader runs it as a script, which has only `require`.
   supported: { 'dynamic-import': false },

@@ -1,4 +1,5 @@
 /** Adjusts V8 to a node's workload. Measure any change with `npm run bench -- etcd`. */
+import { executionAsyncResource } from 'node:async_hooks';
 import { setFlagsFromString } from 'node:v8';
 import type { UntimedSample } from '../../shared/contract/calls/recording.ts';
 import { waitsForCpu } from '../../shared/judgement/detectors/shortage.ts';
@@ -37,8 +38,15 @@ const RARE_FULL_COLLECTIONS = '--heap-growing-percent=300';
 /** Once a flag changes, V8 rejects Node's precompiled code. This delay lets the log's thread load first. */
 const LOADED_AFTER_MS = 1000;
 
+/**
+ * Holds one entry of the `process.nextTick` queue. If a full collection finds none, V8 discards their hidden class, and
+ * then builds every later entry on a slow path. Each socket write creates such an entry.
+ */
+const retainedTicks: object[] = [];
+
 /** Call this when the process starts. */
 export function tuneV8Heap(): void {
+  process.nextTick(() => retainedTicks.push(executionAsyncResource()));
   setTimeout(() => setFlags([RARE_FULL_COLLECTIONS]), LOADED_AFTER_MS).unref();
 }
 

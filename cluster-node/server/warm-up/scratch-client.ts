@@ -6,6 +6,7 @@ import { encodeHpackHeaders } from '../api/transport/http2/header-block.ts';
 import {
   HTTP2_FRAME_HEADER_BYTES,
   type Http2Frame,
+  http2ErrorCode,
   http2FrameFlag,
   http2FrameType,
   MAX_HTTP2_FRAME_BYTES,
@@ -57,6 +58,14 @@ export class WarmUpClient {
     });
     this.#socket.write(Buffer.concat(this.#output.splice(0)));
     return call.promise;
+  }
+
+  /** A streaming call that is cancelled after its first response, as etcd's client does to renew a lease once. */
+  async callOnce(headers: Buffer, request: Uint8Array): Promise<void> {
+    const answered = this.call(headers, request, { staysOpen: true });
+    const streamId = this.#streamId;
+    await answered;
+    this.#queue({ type: http2FrameType.rstStream, flags: 0, streamId, payload: encodeUint32(http2ErrorCode.cancel) });
   }
 
   #onFrame({ type, flags, streamId, payload }: Http2Frame): void {

@@ -28,7 +28,7 @@ const BOOT = 2 ** 47;
 const ignore = () => undefined;
 
 function unsupported(): never {
-  throw new Error('a scratch node serves only keys and watches');
+  throw new Error('a scratch node serves only keys, leases and watches');
 }
 
 export class WarmUpCluster {

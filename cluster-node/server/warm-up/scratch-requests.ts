@@ -2,6 +2,8 @@
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import {
   Compare_CompareTarget,
+  LeaseGrantRequest,
+  LeaseKeepAliveRequest,
   PutRequest,
   RangeRequest,
   TxnRequest,
@@ -13,6 +15,8 @@ import type { WarmUpCluster } from './scratch-cluster.ts';
 const ROUNDS = 250;
 const OBJECT_BYTES = 4096;
 const SMALL_BYTES = 100;
+/** As large as the IDs that clients get. */
+const FIRST_LEASE_ID = 2n ** 62n;
 
 /** Each step sends a few requests and waits for their responses. Nothing runs between two steps. */
 export async function* sendWarmUpRequests(cluster: WarmUpCluster): AsyncGenerator<void> {
@@ -20,6 +24,8 @@ export async function* sendWarmUpRequests(cluster: WarmUpCluster): AsyncGenerato
     put: encodeGrpcHeaders('KV/Put'),
     txn: encodeGrpcHeaders('KV/Txn'),
     range: encodeGrpcHeaders('KV/Range'),
+    grant: encodeGrpcHeaders('Lease/LeaseGrant'),
+    renew: encodeGrpcHeaders('Lease/LeaseKeepAlive'),
   };
   const key = Buffer.from('/scratch/watched');
   const put = PutRequest.encode(PutRequest.create({ key, value: Buffer.alloc(SMALL_BYTES) })).finish();
@@ -42,6 +48,11 @@ export async function* sendWarmUpRequests(cluster: WarmUpCluster): AsyncGenerato
         client.call(headers.txn, createRequest(objects++)),
         round % 2 === 0 ? client.call(headers.put, put) : client.call(headers.range, range),
       ]);
+      if (round % 2 === 1) {
+        const ID = FIRST_LEASE_ID + BigInt(objects);
+        await client.call(headers.grant, LeaseGrantRequest.encode({ ID, TTL: 600n }).finish());
+        await client.callOnce(headers.renew, LeaseKeepAliveRequest.encode({ ID }).finish());
+      }
       yield;
     }
 }
