@@ -8,6 +8,7 @@ import { incidentSchema } from '../../../electron/contract/incidents/incidents.t
 import { clusterViewSchema } from '../../../electron/contract/model/model.ts';
 import { hostHealthSchema } from '../../../electron/contract/monitoring/host-health.ts';
 import { auditEntrySchema } from '../../../electron/contract/state/audit.ts';
+import { personalLinkSchema, personViewSchema } from '../../../electron/contract/state/people.ts';
 import { COMMIT_OF } from '../../fixtures/released-bundle.ts';
 import { type Call, readCalls } from '../../fixtures/released/calls.ts';
 import { breaksOf, outcomeOf, withPromisedFields } from '../../fixtures/released/outcome.ts';
@@ -53,6 +54,9 @@ describe("the manual's fields for scripts", () => {
     'host health': z.object({ hosts: z.array(hostHealthSchema) }),
     audit: z.object({ entries: z.array(auditEntrySchema) }),
     'incident list': z.object({ incidents: z.array(incidentSchema) }),
+    'people add': personalLinkSchema,
+    'people link': personalLinkSchema,
+    'people list': z.object({ people: z.array(personViewSchema) }),
   };
 
   function pathsIn(schema: unknown, path = ''): string[] {

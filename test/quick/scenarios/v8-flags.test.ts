@@ -19,7 +19,7 @@ const isV8Flag = (flag: string) => v8Flags.has(flag) || v8Flags.has(flag.replace
 const LAUNCHER = 'electron/cli/launch.js';
 /** The options of npm and of Synod itself in the files that set flags. */
 const OTHER_OPTIONS =
-  /^--(location|no-global|include|ignore-scripts|no-audit|no-fund|loglevel|run|prepare-only|version|state|port|browser)$/;
+  /^--(location|no-global|include|ignore-scripts|no-audit|no-fund|loglevel|run|prepare-only|version|state|port|listen|role|browser)$/;
 
 const sources = globSync('{cluster-node,electron}/**/*.{ts,js,cjs,sh}', { cwd: root })
   .filter((path) => !path.endsWith('.test.ts'))
