@@ -273,7 +273,9 @@ describe('a console stays behind, and changes nothing', () => {
 
     await ann.done(ann.act('nodeStop', 1));
     stage.powerOff(4);
+    await bob.view(({ nodes }) => nodes[0]?.service?.state === 'stopped');
     await bob.done(bob.act('nodeStart', 1));
+    await bob.view(({ nodes }) => nodes[0]?.service?.state === 'running');
     stage.powerOn(4);
     await bob.adopt();
     expect((await current(bob)).unfinished).toEqual([]);
