@@ -14,7 +14,7 @@ const BEGINS_AT: ReadonlyMap<string, number> = new Map([
   ['proposes before it learned what is decided', 23],
   ['believes a notice about any ballot', 11],
   ['counts what is decided for a leader that it has left', 47],
-  ['takes a barrier for one of the leader that proposed it again', 1070],
+  ['takes a barrier for one of the leader that proposed it again', 38],
   ['proposes past a stop entry', 25],
   ['counts a learner as a voter', 23],
   ['counts by the quorums of the configuration before', 23],
