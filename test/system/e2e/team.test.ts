@@ -180,9 +180,9 @@ describe.skipIf(!runs)('a team at one console', { timeout: 300_000 }, () => {
     await viewer.visit('about');
     const labels = await visitAllScreens(operator, 'operator');
     const allowed =
-      /^(End|Export|Inject|Limit|Maintenance|Move the leader back|Restart nodes|Run on demo|Silence|What if|all|majority|minority)…$/;
+      /^(Back up now|End|Export|Inject|Limit|Maintenance|Move the leader back|Restart nodes|Run on demo|Silence|What if|all|majority|minority)…$/;
     expect.soft(labels.filter((label) => !allowed.test(label))).toEqual([]);
-    expect(labels).toEqual(expect.arrayContaining(['Maintenance…', 'Restart nodes…', 'Silence…']));
+    expect(labels).toEqual(expect.arrayContaining(['Back up now…', 'Maintenance…', 'Restart nodes…', 'Silence…']));
     expect(operator.refusals()).toEqual([]);
     // The search finds markers where a role may receive them.
     expect(markersIn(operator)).not.toEqual([]);
