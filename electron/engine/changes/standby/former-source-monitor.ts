@@ -38,7 +38,7 @@ async function freeze(deps: ProvisioningDeps, clusterId: string): Promise<void> 
   const text = `was frozen by this console, because it accepted writes after ${due.successor} had replaced it`;
   deps.store.appendEvent({ clusterId, hostId: null, nodeId: null, subject: due.name, level: 'bad', text });
   // A failed attempt is repeated, so only the success has an entry.
-  const action = { kind: 'clusterFreeze', title: `Freeze ${due.name}`, cluster: due.name };
+  const action = { kind: 'clusterFreeze', title: `Freeze ${due.name}`, cluster: due.name, isUnordered: true };
   await deps.audit.act(action, () => `${due.name} ${text}.`, String);
 }
 

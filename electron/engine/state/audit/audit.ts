@@ -28,6 +28,8 @@ export interface AuditedAction {
   readonly title: string;
   /** Name of the cluster, whose hosts get the entry at once. */
   readonly cluster?: string;
+  /** Nobody ordered it. A console that only watches writes nothing on hosts, so the next change sends the entry. */
+  readonly isUnordered?: boolean;
   readonly host?: string;
   readonly address?: string;
   readonly why?: string | null | undefined;
@@ -269,7 +271,8 @@ export class AuditLog {
         outcome,
         ...adviceOf(failure),
       });
-      await this.#shareAct(operationId)?.();
+      const send = this.#shareAct(operationId);
+      if (!act.isUnordered) await send?.();
     };
     let done: T;
     try {
