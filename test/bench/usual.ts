@@ -13,7 +13,7 @@ import { clusterTabs, hostTabs } from '../../app/route/route.ts';
 import type { ClusterView } from '../../electron/contract/model/model.ts';
 import { root } from '../fixtures/built.ts';
 import { startSynod } from '../fixtures/cli/synod.ts';
-import { launchBrowser } from '../fixtures/e2e/browser.ts';
+import { launchBrowser } from '../fixtures/console/browser.ts';
 import { run as runProgram } from '../lab/command.ts';
 import { type Installation, install, run } from './commands.ts';
 import { accessSchema } from './far/ledger.ts';

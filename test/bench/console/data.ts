@@ -9,7 +9,7 @@ import type { Locator, Page } from 'playwright-core';
 import { PutRequest, type RequestOp } from '../../../cluster-node/shared/contract/etcd/rpc.ts';
 import { EtcdClient } from '../../../electron/engine/hosts/etcd/client.ts';
 import { startSynod } from '../../fixtures/cli/synod.ts';
-import { launchBrowser, openTab } from '../../fixtures/e2e/browser.ts';
+import { launchBrowser, openTab } from '../../fixtures/console/browser.ts';
 import type { LongFrame } from './measure-screens.ts';
 
 const KEYS = 500_000;

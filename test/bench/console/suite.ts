@@ -10,7 +10,7 @@ import { cpus, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { startSynod } from '../../fixtures/cli/synod.ts';
-import { launchBrowser } from '../../fixtures/e2e/browser.ts';
+import { launchBrowser } from '../../fixtures/console/browser.ts';
 import { type GeneratedHost, generateHosts } from './generated-fleet.ts';
 import { measureData } from './data.ts';
 import { followUsage } from './engine-usage.ts';

@@ -13,7 +13,7 @@ import type { ClusterView } from '../../../electron/contract/model/model.ts';
 import { labDown, labUp } from '../../../electron/engine/hosts/lab/lab.ts';
 import type { LabState } from '../../../electron/engine/hosts/lab/lab-state.ts';
 import { hostRuntimes } from '../../../electron/engine/state/computer/host-runtime.ts';
-import { launchBrowser } from '../../fixtures/e2e/browser.ts';
+import { launchBrowser } from '../../fixtures/console/browser.ts';
 import { dist, root } from '../../fixtures/built.ts';
 import { Company } from '../../fixtures/company-ca.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';

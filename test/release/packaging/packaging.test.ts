@@ -20,7 +20,7 @@ import { asOrdinaryUser, linkedInto } from '../../fixtures/desktop/ordinary-user
 import { type PackagedApp, startPackaged } from '../../fixtures/desktop/packaged-app.ts';
 import { Desk, electronDist, electronVersion, whatIsMissing } from '../../fixtures/desktop/real-electron.ts';
 import { StandInBrowser } from '../../fixtures/desktop/stand-in-browser.ts';
-import { ClusterOnScreen } from '../../fixtures/e2e/cluster-on-screen.ts';
+import { ClusterOnScreen } from '../../fixtures/console/cluster-on-screen.ts';
 import { until } from '../../fixtures/until.ts';
 import { expectLicences } from '../../fixtures/packaging/licences.ts';
 import { pathWithQuick7zip } from './quick-7zip.ts';

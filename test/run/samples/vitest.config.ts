@@ -1,4 +1,4 @@
-/** Tests that misbehave on purpose, for the tests in test/release/run. */
+/** Tests that misbehave on purpose, for the tests in test/release/test-runner. */
 import { defineConfig } from 'vitest/config';
 
 export default defineConfig({

@@ -24,8 +24,8 @@ import {
 } from '../../long/trials/incidents/troubles/trouble.ts';
 import { root } from '../../fixtures/cli/synod.ts';
 import { until } from '../../fixtures/until.ts';
-import { launchBrowser, openConsole } from '../../fixtures/e2e/browser.ts';
-import { startWrites } from '../../fixtures/e2e/writes.ts';
+import { launchBrowser, openConsole } from '../../fixtures/console/browser.ts';
+import { startWrites } from '../../fixtures/console/writes.ts';
 
 const SIX_YEARS_MS = 6 * 366 * 86_400_000;
 

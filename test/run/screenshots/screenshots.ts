@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { root, startSynod } from '../../fixtures/cli/synod.ts';
-import { launchBrowser, openConsole, openTab } from '../../fixtures/e2e/browser.ts';
-import { startWrites } from '../../fixtures/e2e/writes.ts';
+import { launchBrowser, openConsole, openTab } from '../../fixtures/console/browser.ts';
+import { startWrites } from '../../fixtures/console/writes.ts';
 
 const folder = process.argv[2] ?? join(root, 'dist/screenshots');
 const looks = (['dark', 'light'] as const).flatMap((colorScheme) =>

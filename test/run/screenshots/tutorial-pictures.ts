@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root, startSynod } from '../../fixtures/cli/synod.ts';
 import { startLab } from '../../lab/lab.ts';
-import { launchBrowser, openConsole, openTab } from '../../fixtures/e2e/browser.ts';
-import { startWrites, type Writes } from '../../fixtures/e2e/writes.ts';
+import { launchBrowser, openConsole, openTab } from '../../fixtures/console/browser.ts';
+import { startWrites, type Writes } from '../../fixtures/console/writes.ts';
 
 const stateDir = mkdtempSync(join(tmpdir(), 'sy-tutorial-'));
 process.env['SYNOD_STATE'] = stateDir;

@@ -5,7 +5,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ElectronApplication, JSHandle } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { ClusterOnScreen } from '../../fixtures/e2e/cluster-on-screen.ts';
+import { ClusterOnScreen } from '../../fixtures/console/cluster-on-screen.ts';
 import { asOrdinaryUser } from '../../fixtures/desktop/ordinary-user.ts';
 import {
   checkoutFor,

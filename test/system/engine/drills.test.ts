@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { openEngineSocket } from '../../../electron/serve/socket-server.ts';
 import { isBuilt, startSynod } from '../../fixtures/cli/synod.ts';
-import { hasChromium, launchBrowser } from '../../fixtures/e2e/browser.ts';
-import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
+import { hasChromium, launchBrowser } from '../../fixtures/console/browser.ts';
+import { ConsoleInBrowser } from '../../fixtures/console/consoles-in-browser.ts';
 import { until } from '../../fixtures/until.ts';
 import { DrilledCluster, drillOf } from './drilled-cluster.ts';
 import { accepting, INTERRUPTION } from '../../fixtures/engine/changes.ts';

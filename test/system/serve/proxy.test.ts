@@ -6,7 +6,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { PersonView } from '../../../electron/contract/state/people.ts';
 import { commandsIn, type RunningCommand, startSynod } from '../../fixtures/cli/synod.ts';
-import { axeFinds, hasChromium, launchBrowser } from '../../fixtures/e2e/browser.ts';
+import { axeFinds, hasChromium, launchBrowser } from '../../fixtures/console/browser.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 import { hasNginx, startNginx } from '../../fixtures/serve/nginx.ts';
 import { SignInProvider, SSO_CLIENT } from '../../fixtures/serve/sign-in-provider.ts';

@@ -7,7 +7,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ConsoleServer, serveConsole } from '../../../electron/serve/serve.ts';
 import { root } from '../../fixtures/built.ts';
-import { axeFinds, hasChromium, launchBrowser, openConsole } from '../../fixtures/e2e/browser.ts';
+import { axeFinds, hasChromium, launchBrowser, openConsole } from '../../fixtures/console/browser.ts';
 
 const withoutPeople = { auditOwner: async () => {}, withLink: async () => null } as never;
 const WINDOW = { colorScheme: 'dark', width: 1280, height: 800 } as const;

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { axeFinds } from '../../../fixtures/e2e/browser.ts';
-import { ClusterOnScreen } from '../../../fixtures/e2e/cluster-on-screen.ts';
+import { axeFinds } from '../../../fixtures/console/browser.ts';
+import { ClusterOnScreen } from '../../../fixtures/console/cluster-on-screen.ts';
 import { ETCDCTL } from '../../../fixtures/etcd/real-etcd.ts';
 import { asOrdinaryUser } from '../../../fixtures/desktop/ordinary-user.ts';
 import {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { root } from '../../fixtures/cli/synod.ts';
-import { axeFindsInBothThemes, hasChromium, launchBrowser, openConsole } from '../../fixtures/e2e/browser.ts';
+import { axeFindsInBothThemes, hasChromium, launchBrowser, openConsole } from '../../fixtures/console/browser.ts';
 import { serveFakeEngine } from '../../fixtures/fake-engine/serve.ts';
 import type { Scenario } from '../../fixtures/fake-engine/world.ts';
 

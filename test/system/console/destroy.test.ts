@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { root } from '../../fixtures/cli/synod.ts';
-import { hasChromium, launchBrowser } from '../../fixtures/e2e/browser.ts';
-import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
+import { hasChromium, launchBrowser } from '../../fixtures/console/browser.ts';
+import { ConsoleInBrowser } from '../../fixtures/console/consoles-in-browser.ts';
 import { buildResources, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
 import { Consoles } from '../../fixtures/engine/two-consoles.ts';
 

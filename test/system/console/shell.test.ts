@@ -12,7 +12,7 @@ import {
   hasChromium,
   launchBrowser,
   openConsole,
-} from '../../fixtures/e2e/browser.ts';
+} from '../../fixtures/console/browser.ts';
 
 const app = join(root, 'dist/app');
 const runs = hasChromium && existsSync(join(app, 'index.html'));

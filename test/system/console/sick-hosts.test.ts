@@ -5,7 +5,7 @@ import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { root } from '../../fixtures/cli/synod.ts';
 import { serveFakeEngine } from '../../fixtures/fake-engine/serve.ts';
-import { axeFinds, type ConsolePage, hasChromium, launchBrowser, openConsole } from '../../fixtures/e2e/browser.ts';
+import { axeFinds, type ConsolePage, hasChromium, launchBrowser, openConsole } from '../../fixtures/console/browser.ts';
 
 const runs = hasChromium && existsSync(join(root, 'dist/app/index.html'));
 const PATIENCE = { timeout: 20_000 };

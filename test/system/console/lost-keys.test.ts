@@ -7,8 +7,8 @@ import { root } from '../../fixtures/cli/synod.ts';
 import { admitted, copyClientFiles } from '../../fixtures/engine/client-files.ts';
 import { buildResources, succeeded, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
 import { Consoles } from '../../fixtures/engine/two-consoles.ts';
-import { hasChromium, launchBrowser } from '../../fixtures/e2e/browser.ts';
-import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
+import { hasChromium, launchBrowser } from '../../fixtures/console/browser.ts';
+import { ConsoleInBrowser } from '../../fixtures/console/consoles-in-browser.ts';
 
 const canRun = hasChromium && existsSync(join(root, 'dist/app/index.html'));
 

@@ -1,7 +1,7 @@
 /**
  * Every screen beside how it looked when somebody last looked at it, over a made-up cluster that stands still. After a change that is meant:
  *
- *     SYNOD_PICTURES=rewrite npm test -- test/system/e2e/pictures.test.ts
+ *     SYNOD_PICTURES=rewrite npm test -- test/system/console/pictures.test.ts
  *
  * and review the pictures as part of the change. Another Chromium may draw letters differently: then take them again on an unchanged tree first.
  */
@@ -15,7 +15,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { clusterTabs, hostTabs } from '../../../app/route/route.ts';
 import { root } from '../../fixtures/cli/synod.ts';
 import { serveFakeEngine } from '../../fixtures/fake-engine/serve.ts';
-import { hasChromium, launchBrowser, openConsole } from '../../fixtures/e2e/browser.ts';
+import { hasChromium, launchBrowser, openConsole } from '../../fixtures/console/browser.ts';
 
 const app = join(root, 'dist/app');
 const folder = join(import.meta.dirname, 'pictures');

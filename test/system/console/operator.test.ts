@@ -12,8 +12,8 @@ import { isBuilt } from '../../fixtures/cli/synod.ts';
 import { buildResources, withSmallRuntime } from '../../fixtures/engine/engine-under-test.ts';
 import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
 import { RecordedLog } from '../../fixtures/recorded-log.ts';
-import { hasChromium, launchBrowser } from '../../fixtures/e2e/browser.ts';
-import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
+import { hasChromium, launchBrowser } from '../../fixtures/console/browser.ts';
+import { ConsoleInBrowser } from '../../fixtures/console/consoles-in-browser.ts';
 
 const runs = isBuilt && hasChromium && process.platform === 'linux';
 const passphrase = 'correct horse battery staple';
@@ -255,7 +255,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.at('backup-take').click();
     await here.shown(here.dialog, /on the computer where Synod runs/);
     await here.dialog.getByRole('button', { name: 'parent directory' }).waitFor();
-    const file = `synod-e2e-${process.pid}.backup`;
+    const file = `synod-console-${process.pid}.backup`;
     await walkTo(here, consoles.dist);
     await here.dialog.getByLabel('File').fill(file);
     await here.dialog.getByLabel('Reason').press('Enter');

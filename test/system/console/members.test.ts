@@ -13,8 +13,8 @@ import { buildResources, succeeded, withSmallRuntime } from '../../fixtures/engi
 import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
 import { AnyClient } from '../../fixtures/etcd/any-call.ts';
 import { hasSsh } from '../../fixtures/ssh/places.ts';
-import { hasChromium, launchBrowser } from '../../fixtures/e2e/browser.ts';
-import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
+import { hasChromium, launchBrowser } from '../../fixtures/console/browser.ts';
+import { ConsoleInBrowser } from '../../fixtures/console/consoles-in-browser.ts';
 
 const runs = isBuilt && hasChromium && hasSsh && process.platform === 'linux';
 const passphrase = 'correct horse battery staple';

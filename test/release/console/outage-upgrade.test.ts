@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { axeFindsInBothThemes, hasChromium, launchBrowser, openConsole } from '../../fixtures/e2e/browser.ts';
+import { axeFindsInBothThemes, hasChromium, launchBrowser, openConsole } from '../../fixtures/console/browser.ts';
 import { lightCommand } from '../../fixtures/light.ts';
 import { hasReleased } from '../../fixtures/released-bundle.ts';
 import { Synod } from '../../fixtures/released/synod.ts';

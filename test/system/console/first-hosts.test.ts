@@ -6,8 +6,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { isBuilt } from '../../fixtures/cli/synod.ts';
 import { buildResources } from '../../fixtures/engine/engine-under-test.ts';
 import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
-import { hasChromium, launchBrowser } from '../../fixtures/e2e/browser.ts';
-import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
+import { hasChromium, launchBrowser } from '../../fixtures/console/browser.ts';
+import { ConsoleInBrowser } from '../../fixtures/console/consoles-in-browser.ts';
 
 describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')(
   'the first hosts',

@@ -20,8 +20,8 @@ import {
 } from '../../fixtures/engine/engine-under-test.ts';
 import { LabAddresses } from '../../fixtures/engine/lab-addresses.ts';
 import { slowTimeouts } from '../../fixtures/light.ts';
-import { hasChromium, launchBrowser } from '../../fixtures/e2e/browser.ts';
-import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
+import { hasChromium, launchBrowser } from '../../fixtures/console/browser.ts';
+import { ConsoleInBrowser } from '../../fixtures/console/consoles-in-browser.ts';
 
 const runs = isBuilt && hasChromium && process.platform === 'linux';
 const PATIENCE = { timeout: 90_000 };

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isBuilt, root } from '../../fixtures/cli/synod.ts';
 import { serveFakeEngine } from '../../fixtures/fake-engine/serve.ts';
-import { axeFinds, hasChromium, launchBrowser, openConsole, openTab } from '../../fixtures/e2e/browser.ts';
+import { axeFinds, hasChromium, launchBrowser, openConsole, openTab } from '../../fixtures/console/browser.ts';
 
 const PATIENCE = { timeout: 30_000 };
 

@@ -27,8 +27,8 @@ import {
 import { lightCommand, slowTimeouts } from '../../fixtures/light.ts';
 import { until } from '../../fixtures/until.ts';
 import { Synod } from '../../fixtures/released/synod.ts';
-import { axeFinds, hasChromium, launchBrowser, openConsole, openTab } from '../../fixtures/e2e/browser.ts';
-import { ConsoleInBrowser } from '../../fixtures/e2e/consoles-in-browser.ts';
+import { axeFinds, hasChromium, launchBrowser, openConsole, openTab } from '../../fixtures/console/browser.ts';
+import { ConsoleInBrowser } from '../../fixtures/console/consoles-in-browser.ts';
 
 const runs = isBuilt && hasChromium;
 const PATIENCE = { timeout: 60_000, interval: 200 };

@@ -18,15 +18,15 @@ import {
   hasChromium,
   launchBrowser,
   openConsole,
-} from '../../fixtures/e2e/browser.ts';
-import { ClusterOnScreen, type NodeName, nodeNames } from '../../fixtures/e2e/cluster-on-screen.ts';
-import { clientsOf, startWrites, type Writes } from '../../fixtures/e2e/writes.ts';
+} from '../../fixtures/console/browser.ts';
+import { ClusterOnScreen, type NodeName, nodeNames } from '../../fixtures/console/cluster-on-screen.ts';
+import { clientsOf, startWrites, type Writes } from '../../fixtures/console/writes.ts';
 
 const runs = isBuilt && hasChromium;
 const PATIENCE = { timeout: 30_000, interval: 200 };
 
 describe.skipIf(!runs)('the console', () => {
-  const stateDir = mkdtempSync(join(tmpdir(), 'synod-e2e-'));
+  const stateDir = mkdtempSync(join(tmpdir(), 'synod-console-'));
   let command: RunningCommand;
   let browser: Browser;
   let console: ConsolePage;
