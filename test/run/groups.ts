@@ -53,7 +53,5 @@ systemGroups.set(
   'core',
   systemFiles.filter((file) => file.includes('/core/')),
 );
-// The former name of that group.
-systemGroups.set('demo', systemGroups.get('cli') ?? []);
 
 export const filesThatNeedLinux = all.filter((file) => !runnable.has(file));

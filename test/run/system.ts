@@ -18,21 +18,7 @@ const command = new Command('npm run test:system --')
   )
   .option('--again', 'also run the files that have passed on this tree')
   .option('--save-costs', `run nothing, but copy the costs measured in this checkout to ${COMMITTED_COSTS}`);
-command.addHelpText(
-  'after',
-  `
-Each group is a folder of test/system and test/release. Without a group, only test/system runs.
-Some names need explaining:
-  node          real nodes, without a console
-  cluster-node  parts of the node that need root
-  engine        the engine, with real clusters over SSH
-  electron      host scripts and other parts of the engine that need root or other programs
-  hosts         lab hosts with systemd, sudo and firewalls
-  e2e           the console in a browser
-  desktop       the console in Electron
-  standby       standby clusters, with etcd or a cluster as the source
-  cli, demo     the command line`,
-);
+command.addHelpText('after', '\nWithout a group, only test/system runs. test/README.md describes the groups.');
 if (!isLinux) command.error('The system tests need Linux.');
 const { again, saveCosts } = command.parse().opts<{ again?: true; saveCosts?: true }>();
 
