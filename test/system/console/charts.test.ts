@@ -1,4 +1,4 @@
-/** The charts of a panel as somebody with a mouse and a busy computer has them, over a made-up cluster. */
+/** Uses the charts with a mouse, and on a busy computer, against a fake cluster. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
@@ -13,7 +13,7 @@ const PATIENCE = { timeout: 20_000 };
 /** These never look the same a second later. */
 const moving = ['Host CPU', 'Log progress', 'Sync latency'];
 
-describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
+describe.skipIf(!runs)('charts that share a time axis', { timeout: 60_000 }, () => {
   let engine: Awaited<ReturnType<typeof serveFakeEngine>>;
   let browser: Browser;
   let opened: ConsolePage;
@@ -33,7 +33,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
 
   const at = (id: string) => page.getByTestId(id);
 
-  it('are at rest while they are out of sight', async () => {
+  it('are not drawn until they are scrolled into view', async () => {
     const [first, last] = [/^Requests, per second/, 'Host CPU'].map((title) =>
       page.getByRole('figure', { name: title }),
     );
@@ -45,7 +45,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     await expect.poll(() => isDrawn(last), PATIENCE).toBe(1);
   });
 
-  it('point at one moment and look closer at a period, by mouse', async () => {
+  it('show the values under the pointer, and zoom in on a period selected by dragging', async () => {
     // Else the axis moves on under the mouse.
     await at('charts-pause').click();
     const chart = page.getByRole('figure', { name: 'CPU' });
@@ -67,7 +67,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     await at('charts-resume').click();
   });
 
-  it('open large, and show one node alone after a click in the legend', async () => {
+  it('can be enlarged, and show a single node after a click in the legend', async () => {
     await page.getByRole('button', { name: 'Enlarge Host CPU' }).click();
     const dialog = page.getByRole('dialog');
     const curves = () => dialog.locator('path.recharts-curve').count();
@@ -80,7 +80,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     await dialog.waitFor({ state: 'detached' });
   });
 
-  it('go to a time that is typed, and say so if it is none', async () => {
+  it('jump to a typed time, and explain why an invalid time is refused', async () => {
     const field = page.getByLabel('Go to time');
     for (const [text, cause] of [
       ['noon', 'not a time'],
@@ -106,7 +106,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     await at('charts-resume').click();
   });
 
-  it('show the same moment, however busy the computer is', async () => {
+  it('all update together when the CPU is throttled', async () => {
     await page.getByRole('figure', { name: 'CPU' }).scrollIntoViewIfNeeded();
     const devTools = await opened.context.newCDPSession(page);
     await devTools.send('Emulation.setCPUThrottlingRate', { rate: 6 });
@@ -125,7 +125,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     for (const titles of changes as string[][]) expect(titles).toEqual(expect.arrayContaining(moving));
   });
 
-  it('change nothing while the window is hidden, and continue when it is shown', async () => {
+  it('stop updating while the window is hidden, and resume when it is shown', async () => {
     // Playwright keeps its pages visible.
     const setHidden = (value: boolean) =>
       page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true });
@@ -141,7 +141,7 @@ describe.skipIf(!runs)('charts on one time axis', { timeout: 60_000 }, () => {
     expect(await changes()).toBe(true);
   });
 
-  it('cause no error, no refusal of the security policy, and axe finds nothing', async () => {
+  it('cause no browser error, Content Security Policy violation or axe violation', async () => {
     expect(await axeFinds(page)).toEqual([]);
     expect(opened.complaints).toEqual([]);
   });

@@ -1,6 +1,6 @@
 /**
- * The main job by clicking, in a real browser against real nodes: from the empty state to a cluster, a killed leader, a
- * partition drawn in the matrix, and back to level; then what is left of it in charts, journal and on a host.
+ * The console's main tasks, in a real browser against real nodes: create a cluster, kill its leader, partition and heal
+ * it, and then read its charts, logs and host pages.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -70,7 +70,7 @@ describe.skipIf(!runs)('the console', () => {
 
   it('provisions a cluster from the empty state', () => cluster.createTrialCluster(), 180_000);
 
-  it('shows the log moving under writes', async () => {
+  it("shows every node's decided slot advancing while clients write", async () => {
     const access = startSynod(['--state', stateDir, '--json', 'cluster', 'access']);
     reach = (await access.firstObject) as unknown as typeof reach;
     writes = startWrites(reach, 60);
@@ -81,7 +81,7 @@ describe.skipIf(!runs)('the console', () => {
     await shown(at('health-headline'), /Ready for writes/);
   }, 60_000);
 
-  it('shows what the acceptors hold, slot by slot, by keyboard alone', async () => {
+  it("shows each node's state of a Paxos log slot that is selected by keyboard", async () => {
     const { page } = console;
     await cluster.goTo('Paxos log');
     const lanes = at('slot-lanes');
@@ -118,7 +118,7 @@ describe.skipIf(!runs)('the console', () => {
     await expectWrites();
   }, 90_000);
 
-  it('pauses the leader while writes go on, says until when, and heals it', async () => {
+  it('pauses the leader under write load, shows when the pause ends, and heals it', async () => {
     const paused = await cluster.pauseLeader();
     await expectWrites();
     await tab('Overview').click();
@@ -129,7 +129,7 @@ describe.skipIf(!runs)('the console', () => {
     await cluster.heal(paused);
   }, 90_000);
 
-  it('draws a partition, marks the minority while writes go on, and heals it', async () => {
+  it('injects a partition from the link matrix, marks the minority, and heals it under write load', async () => {
     const cutOff = await cluster.cutOffLeader();
     await expectWrites();
     // It is cut off from the others, not from the console: its disk is still read.
@@ -144,7 +144,7 @@ describe.skipIf(!runs)('the console', () => {
 
   it('moves the leader to a chosen node', () => cluster.failOver(), 60_000);
 
-  it('calls a lost quorum an outage, before it happens and while it lasts, and ends it with one button', async () => {
+  it('warns before a stop loses the quorum, shows the outage, and ends it with one button', async () => {
     await tab('Nodes').click();
     await at('members-card').waitFor(PATIENCE);
     const running = await cluster.leader();
@@ -190,7 +190,7 @@ describe.skipIf(!runs)('the console', () => {
     await expect.poll(() => at('outage').count(), PATIENCE).toBe(0);
   }, 60_000);
 
-  it('holds its charts still, looks closer by keys, and gives their figures away', async () => {
+  it('pauses its charts, zooms them by keyboard, and exports them as CSV and PNG', async () => {
     const { page } = console;
     const shownMs = () => {
       const shown = new URLSearchParams(page.url().split('?')[1]);
@@ -241,7 +241,7 @@ describe.skipIf(!runs)('the console', () => {
     await at('charts-pause').waitFor(PATIENCE);
   }, 60_000);
 
-  it('finds a line in the journal of all nodes', async () => {
+  it('filters the merged logs of all nodes by included and excluded words', async () => {
     await cluster.goTo('Logs');
     await shown(at('journal-extent'), /^[\d,]+ lines since/);
     await at('journal-filter').fill('sees ballot -node-1');
@@ -253,7 +253,7 @@ describe.skipIf(!runs)('the console', () => {
     await shown(console.page.getByRole('region', { name: 'Logs' }), /No line matches the filter/);
   }, 60_000);
 
-  it('shows a real host with its disks, its node, and what it cannot tell', async () => {
+  it("shows a host's health, disks and node, and lists the checks that could not run", async () => {
     await tab('Fleet').first().click();
     await at('host-row-host-1').getByRole('link', { name: 'host-1' }).click();
     await shown(at('host-answer'), /Healthy|Needs attention|Critical/);
@@ -268,7 +268,7 @@ describe.skipIf(!runs)('the console', () => {
     await shown(console.page.getByRole('region', { name: 'Logs' }), /lines? since|There are no log lines yet/);
   }, 60_000);
 
-  it('has a shell on a host, and says when it has ended', async () => {
+  it('opens a shell on a host, and shows its exit code when it ends', async () => {
     const { page } = console;
     await at('host-terminal').click();
     const terminal = at('terminal');
@@ -279,7 +279,7 @@ describe.skipIf(!runs)('the console', () => {
     await expect.poll(() => at('terminal-dock').count()).toBe(0);
   }, 60_000);
 
-  it('knows nothing any more while its engine is frozen, though the connection stands', async () => {
+  it('shows all states as unknown while the engine is suspended but still connected', async () => {
     await tab('Fleet').first().click();
     await at('cluster-card').click();
     await shown(at('health-headline'), /Ready for writes/);
@@ -316,7 +316,7 @@ describe.skipIf(!runs)('the console', () => {
     }
   }, 180_000);
 
-  it('caused no error and no refusal of the security policy', () => {
+  it('has logged no browser error or Content Security Policy violation in these tests', () => {
     expect(console.complaints).toEqual([]);
   });
 });

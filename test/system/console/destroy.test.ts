@@ -1,4 +1,4 @@
-/** The dialog of a destruction whose archive cannot be read. test/system/cli/destroy-archive.test.ts has the other cases. */
+/** Destroying a cluster whose archive cannot be read. test/system/cli/destroy-archive.test.ts has the other cases. */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,10 +12,9 @@ import { Consoles } from '../../fixtures/engine/two-consoles.ts';
 
 const canRun = hasChromium && existsSync(join(root, 'dist/app/index.html'));
 
-it('names the missing revisions, and deletes the data only when their loss is accepted', { timeout: 300_000 }, async ({
-  skip,
-  onTestFinished,
-}) => {
+it('the destroy dialog lists unarchived revisions, and deletes nothing until their loss is accepted', {
+  timeout: 300_000,
+}, async ({ skip, onTestFinished }) => {
   skip(!canRun, 'needs Chromium and the built console');
   const consoles = new Consoles();
   onTestFinished(() => consoles.down());

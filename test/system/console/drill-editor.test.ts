@@ -8,7 +8,9 @@ import { axeFinds, hasChromium, launchBrowser, openConsole, openTab } from '../.
 const PATIENCE = { timeout: 30_000 };
 
 describe.skipIf(!isBuilt || !hasChromium)('the drill editor', { timeout: 120_000 }, () => {
-  it('completes a step, marks a mistake at its line, predicts, and keeps the draft', async ({ onTestFinished }) => {
+  it('autocompletes a step, marks the line of an error, predicts the result, and keeps the draft', async ({
+    onTestFinished,
+  }) => {
     const engine = await serveFakeEngine({ app: join(root, 'dist/app'), port: 0, scenario: 'healthy' });
     onTestFinished(() => engine.close());
     await using browser = await launchBrowser();

@@ -1,4 +1,4 @@
-/** A new user's way with hosts of their own, by clicking: typed and imported, checked, and handed to a new cluster. */
+/** A new user adds and imports hosts in the console, checks them, and selects them for a new cluster. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
@@ -10,7 +10,7 @@ import { hasChromium, launchBrowser } from '../../fixtures/console/browser.ts';
 import { ConsoleInBrowser } from '../../fixtures/console/consoles-in-browser.ts';
 
 describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')(
-  'the first hosts',
+  'adding the first hosts in the console',
   { timeout: 120_000 },
   () => {
     const consoles = new Consoles();
@@ -44,7 +44,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')(
     const names = async () => (await console.client.fleet.get()).hosts.map(({ name }) => name).sort();
     const press = (name: string | RegExp) => here.dialog.getByRole('button', { name }).first().click();
 
-    it('takes the correction of a key path in the form where it was typed', async () => {
+    it('marks a wrong key path in the form, and connects once it is corrected there', async () => {
       const { page } = here;
       const { address, port, user } = consoles.addressOf(0, 'db-1');
       await here.button('Add host').click();
@@ -69,7 +69,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')(
       expect(await here.at('host-row-db-1').innerText()).not.toMatch(/No response/);
     });
 
-    it('does not open a dialog again that was left with its screen', async () => {
+    it('does not reopen the dialog after the user navigates away and back', async () => {
       const { page } = here;
       await here.button('Add host').click();
       await here.dialog.waitFor();
@@ -82,7 +82,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')(
       await here.shown(here.dialog, /^Import hosts/);
     });
 
-    it('imports the others from the SSH configuration, checks all, and hands them to a new cluster', async () => {
+    it('imports hosts from the SSH configuration, checks them, and selects them for a new cluster', async () => {
       await here.shown(here.dialog, /DB\.1.*in the fleet as db-1/s);
       await press('Select all');
       await press('Import 2 hosts');
@@ -102,7 +102,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')(
       expect(here.complaints).toEqual([]);
     });
 
-    it('imports a group of an Ansible inventory, and says what it does not read', async () => {
+    it('imports a group of an Ansible inventory, and reports the parts that it ignores', async () => {
       const { page } = here;
       await press('Cancel');
       const { hostId = '' } = (await console.client.fleet.get()).hosts.find(({ name }) => name === 'db-3') ?? {};

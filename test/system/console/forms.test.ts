@@ -1,4 +1,4 @@
-/** The slips of a person who fills in the console's forms. */
+/** Typical input mistakes in the console's forms. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
@@ -13,7 +13,7 @@ import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
 
 const CLIENT_PORT = 17_795;
 
-describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('forms', { timeout: 120_000 }, () => {
+describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the console', { timeout: 120_000 }, () => {
   const consoles = new Consoles();
   let client: Console['client'];
   let browser: Browser;
@@ -47,7 +47,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('forms
   const field = (label: string) => here.page.getByLabel(label, { exact: true });
   const button = (name: string) => here.dialog.getByRole('button', { name, exact: true });
 
-  it('selects a machine with two names once', async () => {
+  it('selects a machine only once for import if it has two names', async () => {
     await open('fleet');
     await here.button('Add host').click();
     await button('Import hosts…').click();
@@ -56,7 +56,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('forms
     await here.closeDialog();
   });
 
-  it("trims a host's login, and names its unknown key in words", async () => {
+  it("trims spaces in a host's login fields, and labels an unconfirmed host key in plain words", async () => {
     await here.button('Add host').click();
     await here.shown(here.dialog, /Fill in or correct the form/);
     const { address, port, user } = consoles.addressOf(1, 'db-5');
@@ -86,7 +86,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('forms
     await here.closeDialog();
   });
 
-  it('does not overwrite values from a file of only keys', async () => {
+  it('refuses to erase existing values by importing a file that has only key names', async () => {
     await client.keys.put({ clusterId, key: 'a', value: btoa('precious'), seenRevision: 0, why: null });
     await open(`cluster/${clusterId}/data`);
     await here.at('keys-import').click();
@@ -100,7 +100,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('forms
     await here.closeDialog();
   });
 
-  it('says that the repeated password is too short', async () => {
+  it('says that the passwords do not match if the repeated one is shorter', async () => {
     await open(`cluster/${clusterId}/access`);
     await here.at('user-add').click();
     for (const [label, text] of Object.entries({
@@ -113,7 +113,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('forms
     await here.closeDialog();
   });
 
-  it('opens a key that ends in a slash, and finds a key in another case', async () => {
+  it('opens a key that ends in a slash, and finds a key whose letter case differs', async () => {
     for (const key of ['app/', 'app/ключ'])
       await client.keys.put({ clusterId, key, value: btoa('its own value'), seenRevision: 0, why: null });
     await open(`cluster/${clusterId}/data/app%2F`);

@@ -1,6 +1,6 @@
 /**
- * An outage of real nodes while no console runs: found afterwards, explained on the page and on the command line, and
- * carried in a bundle to a computer without the fleet.
+ * Real nodes have an outage while no console runs. It is detected afterwards, explained in the console and on the
+ * command line, and exported as a bundle that opens on a computer without the fleet.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
@@ -112,7 +112,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await cleanUp(stateDir);
   }, 60_000);
 
-  it('is found in the recordings, kept, and told of once', async () => {
+  it('is found in the flight records, stored as an incident, and notified once', async () => {
     const pids = cluster.nodes.slice(1).map(({ sample }) => sample!.pid);
     for (const pid of pids) process.kill(pid, 'SIGSTOP');
     const stoppedAtUnixMs = Date.now();
@@ -152,7 +152,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await early.shown(page.locator('body'), /Explain the shown period/);
   });
 
-  it('is explained on a page that keeps its period and moment on the way to a host, the log and back', async () => {
+  it('is explained on a page that keeps the selected period and time across navigation', async () => {
     screen = await ConsoleInBrowser.open(browser, under!);
     const { page } = screen;
     page.setDefaultTimeout(PATIENCE.timeout);
@@ -218,7 +218,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     expect(screen.complaints).toEqual([]);
   });
 
-  it('leads to the changes of its period', async () => {
+  it('links to the key changes made during its period', async () => {
     const { page } = screen!;
     const address = page.url();
     const toUnixMs = Math.floor(Date.now() / 1000) * 1000;
@@ -231,7 +231,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await page.goto(address);
   });
 
-  it('becomes a drill by a button, with an answer for five nodes', async () => {
+  it('can be turned into a drill with a button, with a prediction for five nodes', async () => {
     const { page } = screen!;
     const address = page.url();
     await screen!.button('Create a drill').click();
@@ -242,7 +242,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await page.goto(address);
   });
 
-  it('is saved by a button, and opens when it is dropped on the window', async () => {
+  it('can be exported as a bundle, which opens when it is dropped on the window', async () => {
     const { page } = screen!;
     await screen!.button('Export a bundle').click();
     await page.getByLabel('Include key names').check();
@@ -298,20 +298,20 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     expect([foundIn(file), foundIn(saved)]).toEqual([[], [KEY, PREFIX, address]]);
   });
 
-  it('becomes a drill on the command line', async () => {
+  it('can be turned into a drill file on the command line', async () => {
     const file = join(stateDir, 'drill.yaml');
     await synod('incident', 'drill', String(outage.incidentId), '--out', file);
     expect(readFileSync(file, 'utf8')).toMatch(/- pause: node-[23]/);
   });
 
-  it('leaves the command line able to say who called before it', async () => {
+  it('does not keep "synod clients" from listing the clients of the past hour', async () => {
     expect(await synod('clients', '--from', '1h')).toMatchObject({
       clients: expect.arrayContaining([expect.objectContaining({ certificate: 'synod:console' })]),
       prefixes: expect.arrayContaining([expect.objectContaining({ prefix: PREFIX })]),
     });
   });
 
-  it('has the same charts where there is no fleet, and offers no change', async () => {
+  it('shows the same charts, read-only, when its bundle is opened without the fleet', async () => {
     await labDown(labRootFor(stateDir));
     const elsewhere = join(stateDir, 'elsewhere');
     viewer = startSynod(['--state', elsewhere, '--json', 'incident', 'open', saved]);

@@ -1,4 +1,4 @@
-/** What fits into a window of 1280 by 800 without scrolling, over made-up clusters of five nodes. */
+/** Checks what fits into a window of 1280 by 800 without scrolling, with fake clusters of five nodes. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
@@ -14,7 +14,7 @@ const PATIENCE = { timeout: 20_000 };
 const AT = Date.UTC(2026, 0, 2, 14, 30, 5);
 const [width, height] = [1280, 800];
 
-describe.skipIf(!runs)('a window of 1280 by 800', { timeout: 90_000 }, () => {
+describe.skipIf(!runs)('the console in a window of 1280 by 800', { timeout: 90_000 }, () => {
   let browser: Browser;
   beforeAll(async () => void (browser = await launchBrowser()));
   afterAll(() => browser?.close());
@@ -69,7 +69,7 @@ describe.skipIf(!runs)('a window of 1280 by 800', { timeout: 90_000 }, () => {
     expect(await page.getByTestId('limit').last().innerText()).toMatch(/^busy from \d+ %$/);
   });
 
-  it('gives a warning that affects no client one line, and its reason after one click', async () => {
+  it('shows a warning that affects no client in one line, and its reason after one click', async () => {
     const page = await open('busyHost', 'nodes');
     const header = page.getByTestId('status');
     await header.getByText('host-2 is short of CPU.').waitFor(PATIENCE);
@@ -81,7 +81,7 @@ describe.skipIf(!runs)('a window of 1280 by 800', { timeout: 90_000 }, () => {
     await page.getByTestId('cluster-card').getByText('host-2 is short of CPU.').waitFor(PATIENCE);
   });
 
-  it("draws an outage once, lists it as firing, and gives its page the header's cause and buttons", async () => {
+  it('shows an outage once, lists it as firing, and repeats its cause and buttons on its page', async () => {
     const page = await open('lost', 'overview');
     const outage = page.getByRole('figure', { name: /^Clients: not served/ }).getByRole('link');
     await outage.waitFor(PATIENCE);
@@ -109,7 +109,7 @@ describe.skipIf(!runs)('a window of 1280 by 800', { timeout: 90_000 }, () => {
     await expectTidy(page);
   });
 
-  it('keeps a button with a long host name inside its answer in a small window', async () => {
+  it('keeps a button with a long host name inside its panel in a small window', async () => {
     const page = await open('lost', 'overview');
     await page.getByRole('link', { name: 'Open the incident' }).click(PATIENCE);
     await page.setViewportSize({ width: 960, height: 600 });

@@ -1,4 +1,4 @@
-/** In the console, a host that carries a node gets a new address, and later it is lost for good. Each step says first what it means. */
+/** In the console, a node's host gets a new address, and is later lost permanently. Each step has a preview. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
@@ -26,7 +26,7 @@ import { ConsoleInBrowser } from '../../fixtures/console/consoles-in-browser.ts'
 const runs = isBuilt && hasChromium && process.platform === 'linux';
 const PATIENCE = { timeout: 90_000 };
 
-describe.skipIf(!runs)('a host that moves and is lost', { timeout: 240_000 }, () => {
+describe.skipIf(!runs)('the console, when hosts move or fail', { timeout: 240_000 }, () => {
   const stateDir = makeStateDir();
   const addresses = new LabAddresses(stateDir);
   let under: EngineUnderTest;
@@ -53,7 +53,7 @@ describe.skipIf(!runs)('a host that moves and is lost', { timeout: 240_000 }, ()
     await cleanUp(stateDir);
   });
 
-  it('takes its node to a new address', async () => {
+  it("changes a host's address after a preview of the rolling restart", async () => {
     const { address, port } = await addresses.answersAt('host-3', '127.67.0.3');
     await here.at('host-change').click();
     await here.dialog.getByLabel('Address').fill(address);
@@ -65,7 +65,7 @@ describe.skipIf(!runs)('a host that moves and is lost', { timeout: 240_000 }, ()
     await here.closeDialog();
   });
 
-  it('is forgotten once its node was removed and its name typed, and the cluster goes on', async () => {
+  it('removes a dead host only after its node is removed and its name typed', async () => {
     await addresses.cutPower('host-3');
     const cluster = async () => (await under.client.fleet.get()).clusters[0];
     await expect.poll(async () => (await cluster())?.quorum, PATIENCE).toMatchObject({ working: 2, tolerates: 0 });
@@ -93,7 +93,7 @@ describe.skipIf(!runs)('a host that moves and is lost', { timeout: 240_000 }, ()
     await expect.poll(async () => (await cluster())?.quorum, PATIENCE).toMatchObject({ voters: 2, working: 2 });
   });
 
-  it('is recovered from the outage band after one of the two nodes that are left has lost its disk', async () => {
+  it('recovers the cluster from the outage banner when one of its two nodes has lost its disk', async () => {
     const [cluster] = (await under.client.fleet.get()).clusters;
     const at = { clusterId: cluster?.clusterId ?? '', nodeId: cluster?.nodes[1]?.nodeId ?? '' };
     await succeeded(under.client, (await acceptAndRun(under.client, { kind: 'nodeStop', ...at })).operationId);

@@ -1,4 +1,4 @@
-/** A console that has adopted a cluster without its key puts a new authority in place, exports it, and ends the old one. */
+/** A console that adopted a cluster without its CA key creates a new CA, exports its key, and retires the old CA. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -12,7 +12,9 @@ import { ConsoleInBrowser } from '../../fixtures/console/consoles-in-browser.ts'
 
 const canRun = hasChromium && existsSync(join(root, 'dist/app/index.html'));
 
-it('leads from a missing key to an exported one', { timeout: 240_000 }, async ({ skip, onTestFinished }) => {
+it('a console without the CA key guides the user to replace the CA and export the new key', {
+  timeout: 240_000,
+}, async ({ skip, onTestFinished }) => {
   skip(!canRun, 'needs Chromium and the built console');
   const consoles = new Consoles();
   onTestFinished(() => consoles.down());

@@ -1,6 +1,6 @@
 /**
- * Hosts that ask and members that change, by clicking: a host whose key is locked is added and reached another way, carries a new node, and
- * another node moves to another folder and a third goes with its data.
+ * Host prompts and membership changes in the console: a host with a passphrase-protected key is added and gets a new
+ * node, and other nodes are moved to another directory, replaced and removed.
  */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';

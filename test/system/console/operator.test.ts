@@ -1,6 +1,6 @@
 /**
- * A cluster's whole life by clicking, on hosts that are the operator's own: planned and agreed to, keys in it, a plan that went stale, other
- * timeouts, a rolling restart, a backup restored into a new cluster, keys and the cluster itself to a second console, and taken off its hosts with proof.
+ * A cluster's whole life cycle in the console: creation from a plan, keys, a stale plan, new timeouts, a rolling
+ * restart, backup and restore, adoption by a second console, and destruction.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -18,7 +18,7 @@ import { ConsoleInBrowser } from '../../fixtures/console/consoles-in-browser.ts'
 const runs = isBuilt && hasChromium && process.platform === 'linux';
 const passphrase = 'correct horse battery staple';
 
-describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }, () => {
+describe.skipIf(!runs)('an operator who uses only the console', { timeout: 120_000 }, () => {
   const consoles = new Consoles();
   let resources: EngineResources;
   let first: Console;
@@ -66,7 +66,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     expect(entry).toMatchObject({ why: 'ticket 4711', plan: expect.stringMatching(/^[0-9a-f]{16}$/) });
   });
 
-  it('writes a key, overwrites what somebody else wrote only once it was seen, and deletes it', async () => {
+  it('writes a key, overwrites a concurrent change only after seeing it, and deletes the key', async () => {
     const { page } = here;
     const [change, detail, keys] = [here.at('key-change'), here.at('key-detail'), here.at('key-list')];
     const value = here.dialog.getByRole('textbox', { name: 'Value' });
@@ -139,7 +139,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await expect.poll(() => keys.getByRole('option').count(), { timeout: 30_000 }).toBe(0);
   });
 
-  it('finds who deleted that key, undoes it, and takes the undo back', async () => {
+  it('finds who deleted a key, undoes the deletion, and reverts the undo', async () => {
     const newest = here.at('changes').getByRole('row').nth(1);
     await here.page.getByText('Changes', { exact: true }).click();
     await here.shown(newest, /\d\d:\d\d:\d\d \S+\s+deleted\s+config\/limits\s+\S+ in a console at/);
@@ -164,7 +164,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.page.keyboard.press('Escape');
   });
 
-  it('follows a drill that was saved elsewhere, and keeps what it deletes as a draft', async () => {
+  it('sees a drill update when it is saved elsewhere, and keeps a deleted drill as a draft', async () => {
     const save = (seconds: number) =>
       first.client.drills.save({ text: `name: mine\nsteps:\n  - wait: ${seconds} s\n`, source: 'it', replace: true });
     const editor = here.page.getByRole('textbox', { name: 'Drill file' });
@@ -181,7 +181,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.shown(editor, /wait: 3 s/);
   });
 
-  it('says what a stale plan no longer knows, plans again, and restarts in turn what changed', async () => {
+  it('sees why a plan is stale, plans again, and applies it with a rolling restart', async () => {
     await here.tab('Settings');
     await here.at('apply-open').click();
     await here.shown(here.dialog, /Nothing to do: no host needs changes/);
@@ -224,7 +224,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     expect(await here.axeFinds()).toEqual([]);
   });
 
-  it('refuses a moment that a store does not reach, and previews the last good one', async () => {
+  it('is refused a point-in-time restore beyond the archive, and previews its last revision', async () => {
     const store = join(consoles.dist, 'store');
     const log = new RecordedLog();
     const files = log.backup(Date.now() - 120_000);
@@ -247,7 +247,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.closeDialog();
   });
 
-  it('backs up into a folder of this computer, and restores that in place and into a new cluster', async () => {
+  it('backs up to a local directory, and restores the backup in place and into a new cluster', async () => {
     await here.page.getByRole('link', { name: 'Backups and alerts' }).click();
     await here.at('backup-schedule').click();
     expect(await here.dialog.getByRole('textbox').first().inputValue()).toBe('6h');
@@ -301,7 +301,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await here.closeDialog();
   });
 
-  it('takes keys and cluster to a second console, which follows the first', async () => {
+  it('imports the keys and adopts the cluster in a second console, which shows later changes', async () => {
     const { page } = here;
     await page
       .getByRole('link', { name: /orders\b/ })
@@ -356,7 +356,7 @@ describe.skipIf(!runs)('an operator who needs no terminal', { timeout: 120_000 }
     await there.shown(there.at('shared-card'), /Too few hosts responded[\s\S]*on the hosts: "Restart orders"/);
   });
 
-  it('takes the clusters off their hosts after their names were typed, and shows the proof', async () => {
+  it('destroys clusters after typing their names, and sees that the hosts are clean', async () => {
     for (const name of ['orders2', 'orders']) {
       const link = here.page.getByRole('link', { name: new RegExp(`${name}( |$|\\d$)`) });
       await link.first().click();

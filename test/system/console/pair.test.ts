@@ -13,10 +13,9 @@ import { Consoles } from '../../fixtures/engine/two-consoles.ts';
 
 const canRun = hasChromium && existsSync(join(root, 'dist/app/index.html'));
 
-it("a pair's pages name the other side, and offer writes only on the side that serves", { timeout: 300_000 }, async ({
-  skip,
-  onTestFinished,
-}) => {
+it('the pages of a source and its standby name each other, and only the serving side offers writes', {
+  timeout: 300_000,
+}, async ({ skip, onTestFinished }) => {
   skip(!canRun, 'needs Chromium and the built console');
   const consoles = new Consoles();
   onTestFinished(() => consoles.down());

@@ -1,4 +1,4 @@
-/** The frame around every screen: palette, keys, addresses, settings and incidents, over a made-up cluster that has lost its quorum. */
+/** The command palette, shortcuts, URLs, preferences and incident badge, with a fake cluster that has no quorum. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
@@ -31,7 +31,7 @@ const SCROLLED_DOWN = `{
   });
 }`;
 
-describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
+describe.skipIf(!runs)("the console's navigation", { timeout: 120_000 }, () => {
   let engine: Awaited<ReturnType<typeof serveFakeEngine>>;
   let browser: Browser;
   let opened: ConsolePage;
@@ -70,7 +70,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
   }
   const link = (name: string) => page.getByRole('link', { name, exact: true });
 
-  it('opens menus by mouse and keys, the first time as every other, and gives the focus back', async () => {
+  it('opens menus by mouse and keyboard, also on first use, and restores the focus on closing', async () => {
     await page.goto(`${engine.url.split('#')[0]}${cluster}`);
     const trigger = page.getByRole('button', { name: 'More actions for orders-eu' });
     const first = page.getByRole('menuitem').first();
@@ -101,7 +101,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     }
   });
 
-  it('goes anywhere by a few letters, and begins an action only with its preview', async () => {
+  it('opens a screen from the command palette, and previews an action instead of running it', async () => {
     const choose = async (letters: string, first: RegExp) => {
       await press('Control+k');
       await page.keyboard.type(letters);
@@ -129,7 +129,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await closePopup();
   });
 
-  it('opens the palette again before the frame in which it closes', async () => {
+  it('reopens the palette when Ctrl+K is pressed just as it closes', async () => {
     await press('Control+k');
     await page.keyboard.type('host-2');
     await shown(page.getByTestId('palette').getByRole('option').first(), /^host-2\s/);
@@ -143,7 +143,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await closePopup();
   });
 
-  it('loses no key when the palette is used twice without a pause, even while the engine is slow', async () => {
+  it('loses no keystroke when the palette is used twice in a row while the engine is slow', async () => {
     const answer = engine.stall();
     for (const text of ['charts', 'alerts']) {
       await press('Control+k');
@@ -154,7 +154,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await isAt(`${cluster}/alerts`);
   });
 
-  it('has a key for each screen, and lists them', async () => {
+  it('has a keyboard shortcut for each screen, and lists the shortcuts', async () => {
     await press('?');
     await shown(page.getByRole('dialog'), /c\s+Charts; again: Clients/);
     await press('n');
@@ -195,7 +195,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await isAt(`${cluster}/data`);
   });
 
-  it('leads to the other screens with Tab and Enter alone', async () => {
+  it('reaches the host, preferences and About screens with only Tab and Enter', async () => {
     await press('Escape', 'Escape', 'g', 'f');
     await isAt('#/fleet');
     await tabTo(link('host-1'));
@@ -215,7 +215,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await shown(page.locator('details[open]'), /Copyright 2015 The gRPC Authors/);
   });
 
-  it('follows a link that is taken the moment a screen is there', async () => {
+  it('follows a URL change that happens just as a screen first renders', async () => {
     await page.goto(`${engine.url}/${cluster}/journal`);
     await page.getByTestId('journal-lines').waitFor(PATIENCE);
     await page.evaluate(`
@@ -245,7 +245,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     }
   });
 
-  it('opens what an address names, and goes back', async () => {
+  it('opens the screen that a URL names, and goes back', async () => {
     await page.goto(`${engine.url}/${cluster}/journal`);
     await page.getByTestId('journal-lines').waitFor(PATIENCE);
     await page.goto(`${engine.url}/${cluster}/data/config%2Flimits`);
@@ -262,7 +262,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await isAt(`${cluster}/data`);
   });
 
-  it('calls an outage one on every screen of the cluster and on its card, and leads to its end', async () => {
+  it('shows an outage banner on every cluster screen and the fleet card, with a button to end it', async () => {
     const band = page.getByTestId('outage');
     for (const tab of clusterTabs) {
       await page.goto(`${engine.url}/${cluster}/${tab}`);
@@ -284,7 +284,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await isAt(`${cluster}/overview`);
   });
 
-  it('goes back and forward by buttons', async () => {
+  it('moves through its history with the Back and Forward buttons', async () => {
     await page.goto(`${engine.url}/#/audit`);
     await page.goto(`${engine.url}/#/settings`);
     await page.getByRole('button', { name: /^Back/ }).click();
@@ -295,7 +295,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await isAt('#/audit');
   });
 
-  it('never scrolls sideways, nor beside its screen, in the smallest window', async () => {
+  it('never scrolls sideways or as a whole page in the smallest window', async () => {
     await page.setViewportSize({ width: 960, height: 640 });
     for (const screen of ['#/fleet', `${cluster}/overview`, `${cluster}/nodes`, '#/host/h-host0001/overview']) {
       await page.goto(`${engine.url}/${screen}`);
@@ -312,7 +312,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await page.setViewportSize({ width: 1280, height: 900 });
   });
 
-  it('gives the six charts of the overview room at 1280 x 800, and previews a partition from there', async () => {
+  it('keeps the six overview charts 120 px high at 1280 x 800, and previews a partition there', async () => {
     await page.setViewportSize({ width: 1280, height: 800 });
     await page.goto(`${engine.url}/${cluster}/overview`);
     await page.getByRole('figure', { name: 'Log progress' }).scrollIntoViewIfNeeded(PATIENCE);
@@ -325,7 +325,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await closePopup();
   });
 
-  it('keeps theme and times when it is loaded anew', async () => {
+  it('keeps the theme and time zone after a reload', async () => {
     const choose = async (name: string) => {
       await tabTo(page.getByRole('button', { name, exact: true }));
       await press('Enter');
@@ -348,7 +348,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await expect.poll(background).toBe(dark);
   });
 
-  it('calls for an incident, and still knows after a reload since when it goes on and that it was seen', async () => {
+  it('marks a new incident as unread, and keeps its start time and read state after a reload', async () => {
     const entry = page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: /^Incidents/ });
     const list = page.getByTestId('incident-list');
     await shown(entry, /[1-9] unread/);
@@ -370,7 +370,7 @@ describe.skipIf(!runs)('the frame of the console', { timeout: 120_000 }, () => {
     await isAt('#/incidents/c-orders01');
   });
 
-  it('has no axe violation with anything open, dark or light', async () => {
+  it('has no axe violation with the palette, the shortcut list or a menu open, in both themes', async () => {
     const openings = {
       palette: () => press('Control+k'),
       keys: () => press('?'),

@@ -1,4 +1,4 @@
-/** What the console says of hosts that are not well: made-up ones, judged by the engine's own rules. */
+/** How the console shows unhealthy hosts. The hosts are fake, and the engine's real rules evaluate them. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
@@ -10,7 +10,7 @@ import { axeFinds, type ConsolePage, hasChromium, launchBrowser, openConsole } f
 const runs = hasChromium && existsSync(join(root, 'dist/app/index.html'));
 const PATIENCE = { timeout: 20_000 };
 
-describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
+describe.skipIf(!runs)("the console's host screens", { timeout: 60_000 }, () => {
   let engine: Awaited<ReturnType<typeof serveFakeEngine>>;
   let browser: Browser;
   let opened: ConsolePage;
@@ -36,7 +36,7 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
     await opened.page.getByRole('heading', { name, level: 1 }).waitFor(PATIENCE);
   }
 
-  it('stand first in the fleet, each with its reason, and sort by a column', async () => {
+  it('list unhealthy hosts first, each with its reason, and sort by a column', async () => {
     await shown('host-row-host-2', /SMART says that it is failing.*and 4 more/s);
     await expect.poll(rows, PATIENCE).toEqual(['host-2', 'host-5', 'host-3', 'host-4', 'host-6', 'host-1']);
     await shown('host-row-host-5', /Last response .* ago\. The metrics are from that time\. .*did not respond/);
@@ -45,7 +45,7 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
     expect(await axeFinds(opened.page)).toEqual([]);
   });
 
-  it('with a failing drive: what has changed of it and what that means', async () => {
+  it('show which SMART values of a failing drive have changed, and what that means', async () => {
     await openHost('host-2');
     await shown('host-answer', /Critical/);
     await shown('busiest-programs', /93 %\s+zstd nightly-backup\.service/);
@@ -61,14 +61,14 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
     await expect.poll(() => at('drive-/dev/sda').innerText(), PATIENCE).not.toMatch(/0 → 24/);
   });
 
-  it('with a disk that fills: when it will be full', async () => {
+  it('forecast when a filling disk will be full', async () => {
     await openHost('host-3');
     await shown('findings', /Disk \/var\/lib\/synod: 89 % of its space is used/);
     await shown('disks', /in about 3 d\b/);
     expect(await axeFinds(opened.page)).toEqual([]);
   });
 
-  it('with memory errors, and with a clock that is off', async () => {
+  it('report corrected memory errors and a clock offset', async () => {
     await openHost('host-4');
     await shown('findings', /41 errors were corrected/);
     await openHost('host-6');
@@ -76,7 +76,7 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
     await shown('host-why', /Clock: It differs by 2400 ± 2 ms/);
   });
 
-  it('that have vanished: unknown, since when, and why', async () => {
+  it('show an unreachable host as unknown, with the cause and its last response time', async () => {
     await openHost('host-5');
     await shown('host-answer', /Unknown/);
     await shown('host-why', /been unreachable for .*did not respond within 5 s.*Last response at/);
@@ -84,7 +84,7 @@ describe.skipIf(!runs)('hosts that are not well', { timeout: 60_000 }, () => {
     expect(await axeFinds(opened.page)).toEqual([]);
   });
 
-  it('say what they cannot tell, and why', async () => {
+  it('list the checks that could not run, with the reason', async () => {
     await openHost('host-1');
     await shown('host-answer', /Healthy/);
     await opened.page.getByRole('button', { name: 'Not checked' }).click();

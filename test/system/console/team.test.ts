@@ -34,7 +34,7 @@ const DRILL = drillOf(
   'expect: {write gap: 30 s}',
 );
 
-describe.skipIf(!runs)('a team at one console', { timeout: 300_000 }, () => {
+describe.skipIf(!runs)('a console shared by a team', { timeout: 300_000 }, () => {
   const cluster = new DrilledCluster();
   const stack = new AsyncDisposableStack();
   const receiver = createServer((_, response) => response.end());
@@ -135,7 +135,7 @@ describe.skipIf(!runs)('a team at one console', { timeout: 300_000 }, () => {
   const markersIn = ({ received }: PersonInBrowser) =>
     received.flatMap((text) => text.match(new RegExp(`.{0,80}(${MARKER}|${btoa(MARKER)})`, 'gi')) ?? []);
 
-  it('lets an admin add a viewer, whose link signs in a wall screen', async () => {
+  it('lets an admin add a viewer, whose link signs in a wall display', async () => {
     await cluster.client.people.add({ name: 'ada@example.org', role: 'admin' });
     admin = await signInWithSso('ada', []);
     await admin.page.getByRole('link', { name: 'People' }).click();
@@ -225,7 +225,7 @@ describe.skipIf(!runs)('a team at one console', { timeout: 300_000 }, () => {
     await viewer.page.keyboard.press('Escape');
   });
 
-  it('names each of them in the audit log, and filters it by person and period', async () => {
+  it('names each person in the audit log, and filters it by person and period', async () => {
     await viewer.visit('audit');
     await viewer.pictureInAllStyles('audit');
     const rows = async () => (await viewer.at('audit-table').locator('tbody tr').allInnerTexts()).join('\n---\n');

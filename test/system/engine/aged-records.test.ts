@@ -38,7 +38,7 @@ describe('a cluster that is 13 months old', { timeout: 120_000 }, () => {
     open = await recorded(THIRTEEN_MONTHS_MS, TEN_INCIDENTS, ['seconds', 'tens', 'traffic', 'events']);
   }, 120_000);
 
-  it('lists its ten incidents with the causes and durations that they had when fresh', async () => {
+  it('has its ten incidents listed with their original causes and durations', async () => {
     const aged = open();
     const found = await aged.search();
     expect(found.map(({ title }) => title)).toHaveLength(10);
@@ -58,7 +58,7 @@ describe('a cluster that is 13 months old', { timeout: 120_000 }, () => {
     }
   });
 
-  it('fills every hour of the history, and shows an outage of seconds in its hour', async () => {
+  it('has history for every hour, including an outage that lasted only seconds', async () => {
     const { parts, clusterId } = open();
     const frames: MetricFrame[] = [];
     const history = Object.assign(new MetricHistory(), {
@@ -77,7 +77,7 @@ describe('a cluster that is 13 months old', { timeout: 120_000 }, () => {
   });
 });
 
-describe('the search', { timeout: 60_000 }, () => {
+describe('the search for incidents in flight records', { timeout: 60_000 }, () => {
   const outage = scripted('linkCut', { hoursAgo: 2.501, seconds: 22 });
 
   it('marks times from ten-second samples as approximate', async () => {
@@ -96,7 +96,7 @@ describe('the search', { timeout: 60_000 }, () => {
     ]);
   });
 
-  it('names a single node that is removed or lacks its record, unless it joined later', async () => {
+  it('reports a node that was removed or has no flight record, unless it joined later', async () => {
     const life = { createdAtUnixMs: nowUnixMs - HOUR_MS, nowUnixMs, incidents: [], fillsTiers: false };
     const dataDirs = SLOTS.map(() => mkdtempSync(join(tmpdir(), 'aged-')));
     for (const slot of [1, 2]) await new AgedNode(dataDirs[slot - 1]!, slot, life).runUntil(nowUnixMs);

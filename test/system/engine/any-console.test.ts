@@ -1,6 +1,7 @@
 /**
  * A console is killed during a recovery or a restore, and its state directory is deleted. A new console with the CA key
- * follows the status. etcdctl is the judge. With SYNOD_KILL_EVERY_STEP=1, every step is tried, which takes ten minutes.
+ * follows the status's advice, and etcdctl checks the result. SYNOD_KILL_EVERY_STEP=1 tries every step, which takes ten
+ * minutes.
  */
 import { execFile } from 'node:child_process';
 import { cpSync, globSync, rmSync } from 'node:fs';
@@ -162,7 +163,7 @@ describe.skipIf(process.platform !== 'linux' || !hasEtcdctl)('a new console (nee
     await put(`${what}/afterwards`);
   });
 
-  it('keeps every write without consent to a loss, although the only disk is lost with the console', async () => {
+  it('finishes a recovery with every write, although the only surviving disk is lost too', async () => {
     const staged = () => HOSTS.map((_, at) => globSync(consoles.pathAt(at, 'nodes/*/recovery-inputs/*')).length);
     await put('on one disk');
     await loseTwoNodes();

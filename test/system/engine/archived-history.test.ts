@@ -31,7 +31,7 @@ async function afterDeletion({ keys = 5, ...options }: Parameters<typeof archive
   return { ...store, before, deleted, target, preview, undo, shop };
 }
 
-it('lists and reads compacted history across backups, each change once', async () => {
+it('the key history lists and reads compacted changes across backups, each change once', async () => {
   const store = await afterDeletion();
   const { kv, deleted } = store;
   await store.ship();
@@ -66,7 +66,7 @@ it('lists and reads compacted history across backups, each change once', async (
   expect((await kv.activity({ ...asked, bucketMs: 1000 })).largest?.revision).toBe(deleted);
 });
 
-it('keeps later writes and leased keys, whether they are in the archive, on the nodes, or after the preview', async () => {
+it('an undo keeps leased keys and later writes, whether archived, live or made after the preview', async () => {
   const store = await afterDeletion();
   const putAndDelete = (key: string) => [store.put(key, 'later'), store.del(key)];
   putAndDelete('shop/0');
@@ -92,7 +92,7 @@ it('keeps later writes and leased keys, whether they are in the archive, on the 
   ]);
 });
 
-it('keeps the writes after the end of a period, whether they are in the archive or on the nodes', async () => {
+it('an undo of a period keeps later writes, whether they are archived or on the nodes', async () => {
   const store = await afterDeletion();
   const untilUnixMs = store.later();
   store.put('shop/0', 'archived');
@@ -105,7 +105,7 @@ it('keeps the writes after the end of a period, whether they are in the archive 
   expect(store.shop().map(([, value]) => value)).toEqual(['archived', 'live', 'shop/2', 'shop/3', 'shop/4']);
 });
 
-it('undoes many keys although a compaction overtakes the replay', async () => {
+it('an undo of 6,000 deletions succeeds although a compaction happens during the archive replay', async () => {
   const store = await afterDeletion({ keys: 6000 });
   store.hooks.onPause = async () => void (await store.ship());
   store.hooks.onLoad = async () => {
@@ -122,7 +122,7 @@ it('undoes many keys although a compaction overtakes the replay', async () => {
 it.each([
   ['missing', (path: string) => rmSync(path), /has a gap after revision 9 /],
   ['damaged', (path: string) => writeFileSync(path, readFileSync(path).reverse()), /has a gap .* cannot be used/],
-])('names a %s segment, lists the changes before it, and does not undo across it', async (_, spoil, words) => {
+])('a %s archive segment is reported, earlier changes are listed, and no undo crosses it', async (_, spoil, words) => {
   const store = await afterDeletion();
   await store.ship();
   store.put('shop/0');
@@ -139,7 +139,7 @@ it.each([
   await expect(store.preview()).rejects.toMatchObject(failure('noSuchRevision', words));
 });
 
-it('says where a stalled archive ends, and that another generation is not read', async () => {
+it('the key history reports where a stalled archive ends, and does not read another generation', async () => {
   const store = await afterDeletion();
   const expectCause = async (words: RegExp) => {
     expect((await store.kv.changes(deletions)).unread?.reasons).toEqual([expect.stringMatching(words)]);
@@ -152,7 +152,7 @@ it('says where a stalled archive ends, and that another generation is not read',
   await expectCause(/another generation/);
 });
 
-it('reads nothing from a discarded history, also if it was loaded before the fork', async () => {
+it('the key history reads nothing that a fork has discarded, even if it was loaded earlier', async () => {
   const store = await afterDeletion();
   await store.ship();
   const { cluster, kv } = store;
@@ -170,7 +170,7 @@ it('reads nothing from a discarded history, also if it was loaded before the for
   expect(await reasons()).toEqual([expect.stringContaining('begins with the backup at revision 9')]);
 });
 
-it('leads with the time of the compaction if there is no archive', async () => {
+it('without an archive, the error for compacted history begins with the time of the compaction', async () => {
   const { withoutArchive: kv, target } = await afterDeletion();
   const words = /^The history was compacted up to 2026-.*revision 9\. There is no archived log/;
   expect((await kv.changes(deletions)).unread?.reasons[0]).toMatch(words);
@@ -179,7 +179,7 @@ it('leads with the time of the compaction if there is no archive', async () => {
     await expect(ask()).rejects.toMatchObject(failure('noSuchRevision', words));
 });
 
-it('needs the right secret key for each call, also after the archive was decrypted', async () => {
+it('each read of an encrypted archive needs the right secret key, even after one has succeeded', async () => {
   const [identity, wrong] = [await generateX25519Identity(), await generateX25519Identity()];
   const store = await afterDeletion({ recipient: await identityToRecipient(identity) });
   await store.ship();
@@ -193,7 +193,7 @@ it('needs the right secret key for each call, also after the archive was decrypt
   expect(await store.kv.changes(deletions)).toMatchObject({ changes: { length: 1 }, unread: { needsIdentity: true } });
 });
 
-it('keeps only the selected history when memory is short, and refuses if that does not fit', async () => {
+it('with little memory, only the selected history is loaded, and refused if it does not fit', async () => {
   const store = await afterDeletion({ narrowAtBytes: 0, maxBytes: 24 * 2 ** 20 });
   store.del('first');
   for (let round = 0; round < 20; round++) {

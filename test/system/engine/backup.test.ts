@@ -1,4 +1,4 @@
-/** A cluster that is written to is backed up into a file, and a new one begins with it: the same keys with the same revisions. */
+/** A cluster is backed up under write load, and restored into a new cluster with the same keys and revisions. */
 import { execFile } from 'node:child_process';
 import { copyFileSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -80,7 +80,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     return path;
   };
 
-  it('takes everything that was acknowledged before, while clients write', async () => {
+  it('a backup taken under write load contains every write acknowledged before it', async () => {
     const [client] = await clientsOf(clusterId);
     if (!client) throw new Error('there is no client');
     for (let round = 0; round < 3; round++)
@@ -105,7 +105,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     expect(await under.client.audit.list({ limit: 1 })).toMatchObject([{ kind: 'clusterBackup', why: 'a test' }]);
   });
 
-  it('replaces no file unless it is told to, and leaves nothing beside it', async () => {
+  it('a backup overwrites a file only when forced, and leaves no partial file', async () => {
     await expect(take()).rejects.toMatchObject({ data: { kind: 'fileExists' } });
     const was = readFileSync(file);
     copyFileSync(file, `${file}.kept`);
@@ -125,7 +125,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     expect(readdirSync(stateDir).filter((name) => name.endsWith('.part'))).toEqual([]);
   });
 
-  it('refuses a file with one wrong bit before any host is touched', async () => {
+  it('a backup with one flipped bit is refused before any cluster is created', async () => {
     for (const at of [0, 100, 70_000, -100, -20, -1]) {
       const path = damaged(at);
       await expect(under.client.backups.verify({ path }), `bit at ${at}`).rejects.toMatchObject({
@@ -136,7 +136,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     expect((await under.client.fleet.get()).clusters.map((cluster) => cluster.name)).toEqual(['demo']);
   });
 
-  it('begins a new cluster with it, also after a kill, which goes on from there', async () => {
+  it('an interrupted restore into a new cluster resumes, and keeps all keys and revisions', async () => {
     await under.engine.close();
     await killAtStep({ stateDir, resources, work: ['restore', 'copy', file] }, 'Start node');
     under = await startEngine(stateDir, resources, slowTimeouts);
@@ -173,7 +173,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     expect(await pairsAt(restored[1] as EtcdClient, manifest.revision)).toEqual(wanted);
   });
 
-  it.skipIf(!hasEtcdctl)('restores what etcdctl saved, with a raised revision (needs etcdctl)', async () => {
+  it.skipIf(!hasEtcdctl)('a snapshot saved by etcdctl is restored with a raised revision (needs etcdctl)', async () => {
     const { endpoints, tls } = await under.client.clusters.access({ clusterId });
     const path = join(stateDir, 'nightly.db');
     const access = [`--endpoints=${endpoints[0]}`, `--cacert=${tls?.ca}`, `--cert=${tls?.cert}`, `--key=${tls?.key}`];
@@ -193,7 +193,7 @@ describe.skipIf(process.platform !== 'linux')('backup and restore', { timeout: 2
     });
   });
 
-  it('saves the data of the last node with the advised option when the other nodes are gone', async () => {
+  it('the last surviving node can be backed up with the option that the error suggests', async () => {
     const nodes = (await under.client.fleet.get()).clusters.find((one) => one.clusterId === clusterId)?.nodes ?? [];
     const [left, ...gone] = nodes;
     for (const { nodeId } of gone)

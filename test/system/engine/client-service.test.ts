@@ -1,4 +1,4 @@
-/** Health follows what clients experience, on real nodes: a port that stops working, refused clients, hosts out of sight. */
+/** A cluster's health reflects what clients experience: a broken port, refused clients and unreachable hosts. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -19,7 +19,7 @@ import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
 
 const ports = { peerPort: 17_912, clientPort: 17_911 };
 
-describe.skipIf(process.platform !== 'linux')('whether clients are served', { timeout: 180_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('the status of client service', { timeout: 180_000 }, () => {
   const consoles = new Consoles();
   let resources: EngineResources;
   let at: Console;
@@ -61,13 +61,13 @@ describe.skipIf(process.platform !== 'linux')('whether clients are served', { ti
   }, 180_000);
   afterAll(() => consoles.down());
 
-  it('counts no probe as a client', async () => {
+  it('does not count probes as clients', async () => {
     const { nodes } = await allWork();
     for (const { sample } of nodes)
       expect([sample?.clients?.failedMsAgo, sample?.serving?.servedMsAgo]).toEqual([null, null]);
   });
 
-  it('finds a port that has stopped working, also after restarts, until the operator accepts it', async () => {
+  it('reports a broken client port, even after restarts, until the operator dismisses it', async () => {
     const [first, , last] = (await allWork()).nodes;
     const files = ['client.pem', 'client.key'].map((name) =>
       consoles.pathAt(2, 'nodes', last?.nodeId ?? '', 'tls', name),
@@ -109,7 +109,7 @@ describe.skipIf(process.platform !== 'linux')('whether clients are served', { ti
     at = await consoles.again(at, resources);
   });
 
-  it('is stopped by authentication that no client is ready for, and impaired once another is served', async () => {
+  it('shows an outage when authentication refuses all clients, and a partial one once one is served', async () => {
     await enableAuth(await keepPutting());
     const refused = await viewWhere(({ health }) => health.level === 'bad');
     expect(refused.health.headline).toMatch(/^Clients are refused/);
@@ -124,7 +124,7 @@ describe.skipIf(process.platform !== 'linux')('whether clients are served', { ti
     );
   });
 
-  it('believes the peers of nodes whose hosts it cannot log in to', async () => {
+  it("relies on peers' reports for nodes whose hosts the console cannot log in to", async () => {
     const path = join(at.stateDir, 'known_hosts');
     await consoles.close(at.stateDir);
     writeFileSync(path, `${readFileSync(path, 'utf8').split('\n')[0]}\n`);

@@ -83,7 +83,7 @@ describe.runIf(process.platform === 'linux')("a cluster under a company's CA", {
         .operationId,
     );
 
-  it('serves the clients of its further authority, and none of a sibling or of the shared intermediate', async () => {
+  it('serves clients of its extra client CA, but none of the root, the intermediate or a sibling', async () => {
     expect(await etcdctl(...as('ann'), 'put', 'a', '1')).toBe('OK');
     company.make('sibling', { by: 'root' });
     for (const by of ['root', 'issuing', 'sibling']) {
@@ -96,7 +96,7 @@ describe.runIf(process.platform === 'linux')("a cluster under a company's CA", {
     });
   });
 
-  it("takes nothing that the company's authorities sign for the console or for a peer", async () => {
+  it('accepts no console or peer certificate that a company CA has signed', async () => {
     const [first, second] = nodes;
     for (const by of ['staff', 'issuing']) {
       const extensions = [...AS_CLIENT, `subjectAltName=URI:synod:${second?.nodeId}`];

@@ -1,4 +1,4 @@
-/** Single attempts of each kind of probe, against a server and commands of the test's own. */
+/** Runs each kind of drill probe once, against the test's own server and commands. */
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -59,11 +59,11 @@ it.each([
   ['promql: is +Inf, at most: 1', 'bad the value is Infinity'],
   ['promql: is NaN, at most: 1', 'unknown the query returned no value'],
   ['promql: is, at most: 1', 'unknown the query returned no value'],
-])('%s is %s', async (entries, answer) => {
+])('the result of the probe {%s} is: %s', async (entries, answer) => {
   expect(await answerTo(entries)).toBe(answer);
 });
 
-it('ends the children of a command with the drill', async () => {
+it("stopping a drill kills the child processes of a probe's command", async () => {
   const stop = new AbortController();
   const asking = answerTo('run: "sleep 500 & echo $! > pid; wait"', stop.signal);
   const pid = await until('the child', () => Number(readFileSync(join(folder, 'pid'), 'utf8')) || false);
@@ -72,7 +72,7 @@ it('ends the children of a command with the drill', async () => {
   await until('its end', () => !existsSync(`/proc/${pid}/fd/0`));
 });
 
-it('tells an application that is gone from a Prometheus that is gone', async () => {
+it('a probe is bad if its application is down, but unknown if Prometheus is down', async () => {
   server.closeAllConnections();
   await once(server.close(), 'close');
   expect(await answerTo('tcp: "HERE"')).toMatch(/^bad .*ECONNREFUSED/);

@@ -1,4 +1,4 @@
-/** The ways in which a drill ends on real nodes, that it is healed in each, and what the console shows of it. */
+/** Each way in which a drill can end on real nodes: its faults are healed, and the console shows the result. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -29,7 +29,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     await expect.poll(() => cluster.client.drills.run(order).catch(String), { timeout: 60_000 }).toContain(reason);
   }
 
-  it('is refused before anything is done', async () => {
+  it('injects nothing if it is unsafe, or names an unknown node or host', async () => {
     await isRefused('full-disks', 'stops writes');
     await isRefused('replace-in-partition', 'deletes a node and its data');
     await isRefused(drillOf(['isolate: lader, for: 60 s']), 'Step 1: there is no node "lader"');
@@ -58,7 +58,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     expect(await cluster.heldFaults()).toEqual([]);
   });
 
-  it('keeps the limit of its preview in the prediction and the verdict', async () => {
+  it('uses the same downtime limit in its preview, prediction and verdict', async () => {
     const text = drillOf(['wait: 100 ms'], 'expect: {write gap: 2 failovers}');
     const latencies = { syncMs: 1000, roundTripMs: 1000, clientRoundTripMs: 1000 };
     const { expects } = await cluster.client.drills.check(await cluster.orderOf(text, { latencies }));
@@ -70,7 +70,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     expect(prediction).toMatchObject({ expectations: expect.arrayContaining([expect.objectContaining({ wanted })]) });
   });
 
-  it('is not injected if a fault has no effect', async () => {
+  it('ends as "Not injected" if a fault has no visible effect', async () => {
     const drill = drillOf(['kill: node-3, for: 5 min', 'mute: node-3, for: 1 s', 'wait: 1 s']);
     const { summary } = await cluster.run(drill, { mayStopWrites: true });
     expect(summary).toMatch(/^Not injected: no effect was seen from /);
@@ -125,7 +125,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     return { code, result: await firstObject, said: said() };
   }
 
-  it('goes on after a failure in a pipeline, but not after a heal from another console', async () => {
+  it('that fails lets the next drills run, but one that another console heals stops them', async () => {
     const other = await cluster.otherConsole();
     const strict = drillOf(['until: writes'], 'expect: {write gap: 1 ms}');
     const files = ['--junit', file('out/drills.xml'), '--report', file('drills.html')];
@@ -166,7 +166,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     expect(await cluster.heldFaults()).toEqual([]);
   });
 
-  it('injects nothing into an application that is bad already', async () => {
+  it('injects no fault if an application probe already fails', async () => {
     const drill = drillOf(
       ['isolate: leader, for: 1 s'],
       'probes: [{name: db, run: exit 4, every: 100 ms, timeout: 1 min}]',
@@ -202,19 +202,19 @@ describe('a drill', { timeout: 240_000 }, () => {
     expect(await cluster.heldFaults()).toEqual([]);
   });
 
-  it('does not pass if a command spares the node that it should stop', async () => {
+  it('does not pass if its command fails to stop the node that it should stop', async () => {
     const drill = drillOf(['run: true, undo: true, on: leader, stops: follower, for: 5 min', 'until: writes']);
     expect((await cluster.run(drill, { allowCommands: true })).summary).toMatch(/^Not injected: .* did not stop node-/);
   });
 
-  it('is not overwritten by a --junit that lacks its file', async () => {
+  it('file is not overwritten when it is passed to --junit by mistake', async () => {
     expect(await command([LONG], '--junit', file('0.yaml'))).toMatchObject({
       result: { error: { kind: 'cannotWrite' } },
     });
     expect(readFileSync(file('0.yaml'), 'utf8')).toBe(LONG);
   });
 
-  it('shows its write gap in the console, is stopped there, healed and reported', async ({ skip }) => {
+  it('shows its write downtime in the console, where stopping it heals it and gives a report', async ({ skip }) => {
     skip(!hasChromium || !isBuilt, 'needs Chromium and a build');
     const browser = await launchBrowser();
     const screen = await ConsoleInBrowser.open(browser, cluster.under);

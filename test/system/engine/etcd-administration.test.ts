@@ -1,4 +1,4 @@
-/** What an etcd client does behind the console's back: it enables authentication and adds a member. The console goes on working. */
+/** An etcd client enables authentication and adds a member without the console. The console keeps working. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -47,7 +47,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster with authentication', {
   }, 180_000);
   afterAll(() => consoles.down());
 
-  it("lets the console in, and a client only by a user's certificate", async () => {
+  it('admits the console, and a client certificate only if it names a user', async () => {
     const plain = await connect({ clusterId });
     await enableAuth(plain);
     await at.client.keys.put({ clusterId, key: 'a/1', value: base64('one'), seenRevision: 0, why: null });
@@ -57,7 +57,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster with authentication', {
       await expect(connect({ clusterId, user })).rejects.toThrow(/validation|up to 64/);
   });
 
-  it('is drilled by clients that may write', async () => {
+  it('passes a drill, whose clients have permission to write', async () => {
     const order = {
       clusterId,
       text: 'name: mine\nsteps:\n  - until: writes\n',
@@ -92,7 +92,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster with authentication', {
     });
   });
 
-  it('records a member that a client has added, and installs it', async () => {
+  it('records a member that an etcd client has added, and then installs it on a host', async () => {
     const record = () =>
       clusterRecordSchema.parse(JSON.parse(readFileSync(consoles.pathAt(0, 'clusters', `${clusterId}.json`), 'utf8')));
     const view = async () => (await at.client.fleet.get()).clusters.find(({ name }) => name === 'orders');

@@ -116,7 +116,9 @@ async function nothingIsLeft(): Promise<true> {
   return true;
 }
 
-it(`ends every fault by itself (${MOMENTS} moments, seed ${crashSeed})`, { timeout: MOMENTS * 240_000 }, async () => {
+it(`every fault expires although the engine and agents are killed (${MOMENTS} moments, seed ${crashSeed})`, {
+  timeout: MOMENTS * 240_000,
+}, async () => {
   const random = new Random(crashSeed);
   const firsts = random.shuffled(steps);
   const ends: { kinds: string[]; lateMs: number }[] = [];

@@ -123,7 +123,7 @@ describe('a fault', { timeout: 180_000 }, () => {
     );
   });
 
-  it('that fails a write ends the node, without counting against the real disk', async () => {
+  it('that fails a disk write stops the node, without marking the real disk as failed', async () => {
     await inject({ kind: 'failingDisk' });
     await untilNode('its end', ({ condition }) => condition === 'stopped');
     expect(filesNamed('downtime.json')).toHaveLength(1);
@@ -136,7 +136,7 @@ describe('a fault', { timeout: 180_000 }, () => {
     await whole();
   });
 
-  it('that keeps a node crashing does so after each start', async () => {
+  it('that keeps a node crashing kills it again after each start', async () => {
     const before = (await node()).service?.restarts ?? 0;
     await inject({ kind: 'crashLoop', upMs: 100 });
     await patiently('three crashes', async () => ((await node()).service?.restarts ?? 0) >= before + 3);

@@ -1,4 +1,4 @@
-/** Real nodes suffer while no console runs. The next console explains it and fills its gaps, also from a dead cluster. */
+/** Real nodes have faults while no console runs. The next console explains them from the flight records. */
 import { execFileSync } from 'node:child_process';
 import { globSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -92,7 +92,7 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     await cleanUp(stateDir);
   }, 60_000);
 
-  it('answers the first query with the database from the flight record', async () => {
+  it('supplies the database metrics for the first query of a period without a console', async () => {
     const metrics = ['databaseBytes', 'quotaUsedRatio', 'keys', 'leases'];
     const keys = metrics.map((metric) => `${witness.nodeId}/${metric}`);
     const period = { fromUnixMs: closed.fromUnixMs + 1000, toUnixMs: closed.toUnixMs - 1000 };
@@ -109,7 +109,7 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     expect(of(witness)).not.toMatch(/was killed|lack of memory/);
   });
 
-  it('fills the history and the timeline, with each event once', async () => {
+  it('fills gaps in the history and the timeline, with each event once', async () => {
     const ends = async () => (await timelineOf(victim)).filter((text) => /was killed|lack of memory/.test(text));
     const starts = async () => (await timelineOf(victim)).filter((text) => text === 'started');
     await eventually(
@@ -128,7 +128,7 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     });
   });
 
-  it('is read from a dead cluster, and names who stopped it', async () => {
+  it('can be read when all nodes are down, and names who stopped them', async () => {
     const fromUnixMs = Date.now();
     const { nodeId: target } = await eventually(
       'a leader',
@@ -162,7 +162,7 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     expect(found.remedies?.map(({ kind }) => kind)).toEqual(['applyPlan']);
   });
 
-  it('still explains that start when the period needs several pages', async () => {
+  it('explains a failed start even if the period spans several pages of records', async () => {
     const downMs = async () => (await readLastNodeRunEnd(witness.dataDir))?.agoMs ?? 0;
     await eventually('the stop is too long ago for a plain restart', async () => (await downMs()) > 2000);
     const fromUnixMs = Date.now();
@@ -180,7 +180,7 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     ).toEqual([[witness.nodeId]]);
   });
 
-  it('is printed by inspect', () => {
+  it("is printed by the node's inspect command, as text or JSON", () => {
     const words = [resources.nodeBundlePath, 'inspect', '--data', victim.dataDir, '--recording'];
     const inspect = (...more: string[]) =>
       execFileSync(process.execPath, [...words, ...more], { encoding: 'utf8', stdio: 'pipe' });

@@ -96,7 +96,7 @@ it.each<[string, Make]>([
   ['a root that signed itself with SHA-1', under({ options: ['-sha1'] })],
   ['Ed25519', under({ key: 'ed25519' })],
   ['old string types', inOldStrings('sub', '/O=Müller & Co/OU=Łódź/CN=a_b', { by: 'root' })],
-])('takes %s', async (_, make) => {
+])('a CA chain with %s is imported, and etcdctl accepts it too', async (_, make) => {
   const above = make();
   await expect(imported(above)).resolves.toEqual(issuerOf(above));
   expect(await isAcceptedByEtcdctl(above)).toBe(true);
@@ -119,7 +119,7 @@ it.each<[string, Make]>([
   ['too few CAs', afterNewKey],
   ['not meant for TLS servers', sub(having('extendedKeyUsage=msSGC'))],
   ['relative name', sub(having('crlDistributionPoints=point\n[point]\nrelativename=part\n[part]\nCN=list'))],
-])('refuses with "%s" (%#)', async (says, make) => {
+])('a CA chain that etcdctl rejects is refused with "%s" (%#)', async (says, make) => {
   const above = make();
   await expect(imported(above)).rejects.toThrow(says);
   expect(await isAcceptedByEtcdctl(above)).toBe(false);
@@ -130,6 +130,6 @@ it.each<[string, Make]>([
   ['requires a certificate policy', sub(having('policyConstraints=requireExplicitPolicy:1'))],
   ['negative serial', sub({ serial: '-5' })],
   ['a duplicate extension or policy', sub(having('certificatePolicies=1.2.3,1.2.3'))],
-])('refuses with "%s" what only some releases of Go accept', async (says, make) => {
+])('a CA chain that only some Go releases accept is refused with "%s"', async (says, make) => {
   await expect(imported(make())).rejects.toThrow(says);
 });

@@ -25,7 +25,7 @@ import {
 const writer = fileURLToPath(new URL('history-writer.ts', import.meta.url));
 const T = 1_700_000_000;
 
-describe('history of a running cluster', { timeout: 60_000 }, () => {
+describe('the metrics history of a running cluster', { timeout: 60_000 }, () => {
   const stateDir = makeStateDir();
   let resources: EngineResources;
   let under: EngineUnderTest;
@@ -53,7 +53,7 @@ describe('history of a running cluster', { timeout: 60_000 }, () => {
     await cleanUp(stateDir);
   }, 60_000);
 
-  it('answers for a node, its host and the disk', async () => {
+  it('has one-second samples for a node, its host and its disk', async () => {
     keys[2] = await until('a disk is known', async () => {
       const { subjects } = await under.client.history.catalogue();
       const disk = subjects.find(({ kind }) => kind === 'disk');
@@ -67,7 +67,7 @@ describe('history of a running cluster', { timeout: 60_000 }, () => {
     expect(batch.series[keys[0]!]?.at(0)).toBeNull();
   });
 
-  it('follows any series live', async () => {
+  it('streams new samples of a series as they arrive', async () => {
     const batches = await under.client.history.live({ keys: [keys[0]!], windowMs: 60_000 });
     let appended = 0;
     for await (const batch of batches) {
@@ -77,7 +77,7 @@ describe('history of a running cluster', { timeout: 60_000 }, () => {
     expect(appended).toBeGreaterThanOrEqual(2);
   });
 
-  it('is still there after the engine was started again', async () => {
+  it('survives a restart of the engine', async () => {
     const before = knownIn((await ask()).series[keys[0]!]).length;
     await under.engine.close();
     under = await startEngine(stateDir, resources);
@@ -98,7 +98,7 @@ describe('history of a running cluster', { timeout: 60_000 }, () => {
     expect(knownIn(coarse.series[keys[0]!]).length).toBeGreaterThan(0);
   });
 
-  it('judges the host with reasons, and names what it cannot know here', async () => {
+  it('gives a host a health level, with a reason and next step for each finding', async () => {
     const { hosts } = await under.client.fleet.get();
     const { hostId } = hosts[0]!;
     const health = await until(
@@ -121,13 +121,13 @@ describe('history of a running cluster', { timeout: 60_000 }, () => {
     expect(summary?.sampledAtUnixMs).not.toBeNull();
   });
 
-  it('refuses a series that does not exist, and a Prometheus server that nobody named', async () => {
+  it('refuses an unknown series, and the Prometheus source if no server is configured', async () => {
     await expect(ask({ keys: ['n-aaaaaaaa/weight'] })).rejects.toMatchObject({ code: 'FAILED' });
     await expect(ask({ source: 'prometheus' })).rejects.toMatchObject({ data: { kind: 'noPrometheus' } });
   });
 
   const promtool = spawnSync('promtool', ['--version']).status === 0;
-  it.skipIf(!promtool)('is exported as OpenMetrics text that Prometheus takes in', async () => {
+  it.skipIf(!promtool)('is exported as OpenMetrics text that promtool imports completely', async () => {
     let text = '';
     for await (const piece of await under.client.history.export({
       fromUnixMs: Date.now() - 120_000,
@@ -174,7 +174,7 @@ describe('the history file on a real disk', { timeout: 60_000 }, () => {
     file.close();
   });
 
-  it('drops and counts seconds while the disk is full, and goes on when it is not', async (context) => {
+  it('drops and counts samples while the disk is full, and resumes when space is freed', async (context) => {
     const disk = join(folder, 'disk');
     mkdirSync(disk);
     const mount = 'mount -t tmpfs -o size=4m tmpfs "$0" && exec "$@"';

@@ -62,8 +62,8 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(dir, { recursive: true }));
 
-describe('an intermediate', () => {
-  it('is read from PKCS #7, DER and an encrypted key, and what it signs ends with its chain', async () => {
+describe('an intermediate CA', () => {
+  it('is read from PKCS #7, DER and an encrypted key, and issues nothing that outlasts its chain', async () => {
     const chain = ['-certfile', 'root.pem', '-certfile', 'policy.pem'];
     company.openssl('crl2pkcs7', '-nocrl', ...chain, '-outform', 'DER', '-out', 'chain.p7b');
     company.openssl('x509', '-in', 'rsa.pem', '-outform', 'DER', '-out', 'rsa.cer');
@@ -95,7 +95,7 @@ describe('an intermediate', () => {
     });
   });
 
-  it('is read with a short or an encrypted key in DER', async () => {
+  it('is read with a DER key in traditional or encrypted PKCS #8 form', async () => {
     const asDer = ['-in', 'ec.key', '-outform', 'DER', '-out'];
     company.openssl('ec', ...asDer, 'short.der');
     company.openssl('pkcs8', '-topk8', '-passout', 'pass:sesame', ...asDer, 'locked.der');
@@ -129,7 +129,7 @@ describe('an intermediate', () => {
     );
   });
 
-  it('must be able to sign for a node that moves, unless the names for clients stay', async () => {
+  it("must be allowed to sign for a node's new address, unless its client address stays", async () => {
     company.make('narrow', { by: 'root', extensions: [...AS_AUTHORITY, 'nameConstraints=permitted;DNS:example.test'] });
     await add('narrow', ['narrow.pem', 'narrow.key', 'root.pem']);
     const [issuer, before] = [cas.get('narrow'), { address: 'a.example.test' }];
@@ -143,7 +143,7 @@ describe('an intermediate', () => {
     expect(await signingRefusalsForMove({ ...issuer, key: null }, { ...at, moved: forPeers })).toEqual([]);
   });
 
-  it('signs for localhost only while that is a further name', async () => {
+  it('signs for localhost only while that is a configured extra name', async () => {
     await add('ec', ['ec.pem', 'ec.key', 'root.pem']);
     const keysWith = (...tlsSans: string[]) => {
       const stored = () => ({ name: 'orders', lifecycle: 'provisioned' as const, settings: { tlsSans } });
@@ -157,7 +157,7 @@ describe('an intermediate', () => {
     }
   });
 
-  it('is refused with the reason', async () => {
+  it('that is incomplete or unusable is refused with the reason', async () => {
     company.make('mail', { by: 'root', extensions: [...AS_AUTHORITY, 'extendedKeyUsage=emailProtection'] });
     company.make('outside', {
       by: 'root',
@@ -178,7 +178,7 @@ describe('an intermediate', () => {
     expect(cas.list().map(({ name }) => name)).not.toContain('bad');
   });
 
-  it('comes and goes with a new authority, and clients can verify the nodes in every phase', async () => {
+  it('is added and removed by CA rotations, and clients can verify the nodes in every phase', async () => {
     await add('ec', ['ec.pem', 'ec.key', 'root.pem']);
     const keys = new ClusterTlsKeys({ clustersDir: dir, clusterId, clock: Date.now });
     await keys.ensure();
@@ -201,7 +201,7 @@ describe('an intermediate', () => {
   });
 });
 
-describe('a change of trust', () => {
+describe('a change of the trusted client certificates', () => {
   const facts = { cluster: 'orders', before: EMPTY_CLIENT_TRUST, authorities: [], issued: [], nowUnixMs: Date.now() };
 
   it('trusts only the lowest authority of a chain', async () => {
@@ -210,7 +210,7 @@ describe('a change of trust', () => {
     expect(await refusal(clientCasIn([file('ann.pem')], Date.now()))).toContain('is not a CA');
   });
 
-  it("says whose clients an authority's number shuts out, and refuses the cluster's own", async () => {
+  it("warns that revoking a CA's serial refuses all its clients, and refuses the cluster's own CA", async () => {
     const serial = company.openssl('x509', '-in', 'ec.pem', '-noout', '-serial');
     const [change, known] = [{ kind: 'revokeSerial', serial } as const, [company.text('ec.pem')]];
     const { warnings } = await planClientTrustChange(change, { ...facts, before: { clientCas: known, revoked: [] } });
@@ -220,7 +220,7 @@ describe('a change of trust', () => {
     );
   });
 
-  it('names a short serial number together with its issuer, and only once', async () => {
+  it('stores a short revoked serial number with its issuer, and only once', async () => {
     const change = { kind: 'revokeFile', file: file('ann.pem') } as const;
     const { after } = await planClientTrustChange(change, facts);
     expect(after.revoked).toMatchObject([{ serial: '7', issuer: 'O=Example\nCN=ec', name: 'ann' }]);

@@ -1,4 +1,4 @@
-/** The content of a running cluster, read and changed through the engine: part of the tests that have one. */
+/** Tests that read and write keys through the engine. A test file that has a running cluster includes them. */
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { keyText } from '../../../electron/contract/basics/key-text.ts';
@@ -27,7 +27,7 @@ const at = ({ client, clusterId }: ClusterToRead) => ({
 const failing = (kind: string) => ({ data: expect.objectContaining({ kind }) as unknown });
 
 export function describeKeyValues(cluster: () => ClusterToRead): void {
-  it('changes a key only as it was seen, and keeps on record who did and why, but no value', async () => {
+  it('refuses to change a key that changed since it was read, and audits the reason but no value', async () => {
     const { get, put, remove } = at(cluster());
     const made = await put('kv/a', 'hunter2');
     const changed = await put('kv/a', 'hunter3', made.revision);
@@ -64,14 +64,14 @@ export function describeKeyValues(cluster: () => ClusterToRead): void {
     expect(JSON.stringify(entries)).not.toContain('hunter');
   });
 
-  it('records a value of one byte in the singular', async () => {
+  it('audits a one-byte value as "1 byte"', async () => {
     const { put, remove } = at(cluster());
     await remove('kv/one', (await put('kv/one', 'x')).revision);
     const [, made] = await cluster().client.audit.list({ limit: 2, search: 'kv/one' });
     expect(made?.outcome).toContain('Wrote 1 byte (');
   });
 
-  it('takes odd keys and values: binary, line ends, empty, 1 MiB', async () => {
+  it('stores keys and values that are binary, empty, 1 MiB long or contain newlines', async () => {
     const { get, put, list } = at(cluster());
     const large = new Uint8Array(2 ** 20).fill(0xff);
     const odd: [Uint8Array, Uint8Array][] = [
@@ -96,7 +96,7 @@ export function describeKeyValues(cluster: () => ClusterToRead): void {
     await expect(put('odd/\\', '')).rejects.toMatchObject(failing('badInput'));
   });
 
-  it('lists folders with their counts, in pages of one revision', async () => {
+  it('lists key prefixes with their counts, in pages from a single revision', async () => {
     const { list, put } = at(cluster());
     const names = ['a/1', 'a/2', 'a/3', 'a/b/4', 'b', 'c/1', 'd'];
     for (const name of names) await put(`list/${name}`, name);

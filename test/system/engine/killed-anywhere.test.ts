@@ -1,6 +1,6 @@
 /**
- * The engine is killed at seeded moments of applying and of decommissioning, on a host with OpenSSH's own sshd: a second run always
- * ends in what is wanted. SYNOD_KILLS: at how many moments each; SYNOD_KILL_SEED replays a run.
+ * The engine is killed at seeded moments of an apply and of a destroy, on a host with OpenSSH's sshd. A second run
+ * always reaches the desired state. SYNOD_KILLS sets the number of kills, and SYNOD_KILL_SEED replays a run.
  */
 import { randomInt } from 'node:crypto';
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
@@ -26,7 +26,7 @@ const kills = Number(process.env['SYNOD_KILLS'] ?? 4);
 const seed = Number(process.env['SYNOD_KILL_SEED'] ?? randomInt(1, 2 ** 31));
 
 describe.skipIf(!hasSshd)(
-  `an engine that is killed anywhere (seed ${seed})`,
+  `an apply or destroy whose engine is killed at random moments (seed ${seed})`,
   { timeout: 60_000 + 20_000 * kills },
   () => {
     const stateDir = makeStateDir();
@@ -51,7 +51,7 @@ describe.skipIf(!hasSshd)(
       return work(client).finally(() => engine.close());
     };
 
-    it('leaves nothing that the next run does not put right', async () => {
+    it('is completed by the next run, with nothing left over', async () => {
       const plan = await inEngine(async (client) => {
         const { address, port, user } = place.target;
         const key = join(place.folder, 'client');

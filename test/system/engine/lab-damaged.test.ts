@@ -1,4 +1,4 @@
-/** A lab with nodes on it whose own files are damaged: it says which, and is taken down all the same. */
+/** A lab that has nodes and damaged state files reports the file, and can still be removed. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -13,7 +13,7 @@ import {
   withSmallRuntime,
 } from '../../fixtures/engine/engine-under-test.ts';
 
-describe.skipIf(process.platform !== 'linux')('a damaged lab', { timeout: 60_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('a lab with damaged state files', { timeout: 60_000 }, () => {
   const stateDir = makeStateDir();
   const dist = join(stateDir, 'dist');
   let under: EngineUnderTest;
@@ -26,7 +26,7 @@ describe.skipIf(process.platform !== 'linux')('a damaged lab', { timeout: 60_000
     await cleanUp(stateDir);
   });
 
-  it('names the file, and goes down to nothing with the nodes on it', async () => {
+  it('names the damaged file, and can still be removed together with its nodes', async () => {
     const { client } = under;
     await succeeded(client, (await client.lab.createTrialCluster({ nodes: 1 })).operationId);
     for (const name of ['lab.json', 'server.json']) writeFileSync(join(stateDir, 'lab', name), '{"root"');

@@ -1,7 +1,4 @@
-/**
- * The engine's live side on a real cluster: three nodes on hosts of this computer, provisioned by the engine itself and then
- * failed over, killed, cut in two, healed and stopped through its contract.
- */
+/** The engine monitors and operates a real cluster of three local nodes: failover, kill, partition, heal and stop. */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -73,7 +70,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     await cleanUp(stateDir);
   }, 60_000);
 
-  it('is seen whole, with history', async () => {
+  it('is reported as healthy, with one leader and live metrics', async () => {
     const view = await whole();
     expect(view.health).toMatchObject({
       level: 'ok',
@@ -93,7 +90,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     }
   });
 
-  it('has one journal of all its nodes, which is followed, gone back in, and says what a flood leaves out', async () => {
+  it('has a merged node log that can be followed and paged, and reports lines dropped in a flood', async () => {
     const of = { kind: 'cluster', clusterId } as const;
     const [node] = (await cluster()).nodes;
     const { hosts } = await under.client.lab.status();
@@ -168,7 +165,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     await eventAbout(new RegExp(`^${target.name} is the leader$`), /^from this time/);
   });
 
-  it('loses its leader to kill -9 and has it back', async () => {
+  it('elects a leader after kill -9 of the old one, which restarts and catches up', async () => {
     const before = await whole();
     const leader = before.nodes.find((node) => node.nodeId === before.leader?.nodeId)!;
     const preview = await previewChange(under.client, { kind: 'nodeKill', clusterId, nodeId: leader.nodeId });
@@ -182,7 +179,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     await eventAbout(/is the leader$/, /writes were stopped for \d+ ms/);
   });
 
-  it('is cut in two, keeps its quorum, and heals', async () => {
+  it('keeps its quorum when one node is partitioned off, and reconnects when healed', async () => {
     const before = await whole();
     const leader = before.leader!;
     const links = isolateMember(leader.memberSlot, [1, 2, 3]);
@@ -212,7 +209,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     await eventAbout(/^Partition$/, /^was healed/);
   });
 
-  it('heals by itself at the deadline, with nobody to heal it', async () => {
+  it('heals a partition automatically when the fault expires', async () => {
     const view = await whole();
     await run({ kind: 'partition', clusterId, links: [{ from: 1, to: 2 }], ttlMs: 2000 });
     const expired = await until('the fault expires', async () => {
@@ -230,7 +227,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     });
   });
 
-  it('goes on without its paused leader, says until when it is paused, and hears it again once it is healed', async () => {
+  it('replaces a paused leader, shows when the pause ends, and reconnects it when healed', async () => {
     const { leader, nodes } = await whole();
     const { nodeId, name } = nodes.find((node) => node.nodeId === leader?.nodeId)!;
     const action: Action = { kind: 'pause', clusterId, nodeId, ttlMs: TTL_MS };
@@ -259,7 +256,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     expect((await whole()).faults[0]).toMatchObject({ kind: 'pause', state: 'healed', title: `${name} (paused)` });
   });
 
-  it('is found with its fault by the next engine, which heals everything', async () => {
+  it('has its active partition found and healed by a restarted engine', async () => {
     const view = await whole();
     const slot = follower(view).memberSlot;
     await run({ kind: 'partition', clusterId, links: isolateMember(slot, [1, 2, 3]), ttlMs: TTL_MS });
@@ -275,7 +272,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     expect((await whole()).faults.filter((fault) => fault.state === 'active')).toEqual([]);
   });
 
-  it('stops and starts a node, and says where there is nothing to do', async () => {
+  it('stops and starts a node, and reports a repeated stop as nothing to do', async () => {
     const node = follower(await whole());
     const act = (kind: 'nodeStop' | 'nodeStart') => ({ kind, clusterId, nodeId: node.nodeId });
     expect((await run(act('nodeStop'))).outcome).toBe(`${node.name} is stopped.`);
@@ -288,7 +285,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     await whole();
   });
 
-  it('starts again from a cluster that is stopped as a whole, node by node', async () => {
+  it('regains its quorum when all nodes are stopped and then started one by one', async () => {
     const { nodes } = await whole();
     const [alive, ...others] = nodes.map(({ nodeId }) => nodeId);
     for (const nodeId of others) await run({ kind: 'nodeStop', clusterId, nodeId });

@@ -31,7 +31,7 @@ import { memberList, servingAddresses } from './member-list.ts';
 import { trusted } from '../../fixtures/engine/two-consoles.ts';
 import { whileJudged, whileWriting } from './under-load.ts';
 
-describe.skipIf(process.platform !== 'linux')('a host with a new address', { timeout: 240_000 }, () => {
+describe.skipIf(process.platform !== 'linux')("changing a host's address", { timeout: 240_000 }, () => {
   const stateDir = makeStateDir();
   const addresses = new LabAddresses(stateDir);
   let resources: EngineResources;
@@ -103,7 +103,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
   it.for([
     ['', false],
     [', also one that is known there', true],
-  ] as const)('is refused where another machine answers%s', async ([, isKnown]) => {
+  ] as const)('is refused if another machine answers at the new address%s', async ([, isKnown]) => {
     const { hostId, address } = await hostNamed('host-3');
     const to = await addresses.answersAt('host-3', '127.66.0.9', { keyOf: 'host-1' });
     const { knownHosts, hostKey } = labLayout(labRootFor(stateDir));
@@ -133,14 +133,14 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
   const placesOf = async ({ client }: EngineUnderTest) =>
     (await client.fleet.get()).hosts.map(({ name, address, port }) => ({ name, address, port }));
 
-  it('is known to a second console', async () => {
+  it('(set-up) a second console adopts the cluster and finds no differences', async () => {
     const path = labLayout(labRootFor(stateDir)).clientKey;
     for (const { name, address, port, user } of (await under.client.fleet.get()).hosts)
       await trusted(second.client, { name, address, port, user, auth: { kind: 'key', path } });
     expect(await adopt()).toMatchObject({ standing: 'same', differences: [] });
   });
 
-  it('may have the address of another that has moved, too', async () => {
+  it('accepts the old address of another host that has also moved', async () => {
     const [one, two, three] = await Promise.all(['host-1', 'host-2', 'host-3'].map(hostNamed));
     if (!one || !two || !three) throw new Error('the lab has three hosts');
     await switchOff();
@@ -169,7 +169,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     });
   });
 
-  it('has its new address at the second console as soon as that reads the record', async () => {
+  it("reaches a second console as soon as it reads the cluster's record", async () => {
     await second.client.fleet.get({ follow: null });
     expect(await placesOf(second)).toEqual(await placesOf(under));
     const { members, differences } = await adopt();
@@ -177,7 +177,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     expect(members.map(({ state }) => state)).toEqual(['seen', 'seen', 'seen']);
   });
 
-  it('has new certificates only where the address is another', async () => {
+  it('leaves every node with a certificate for its current address', async () => {
     const { hosts } = (await readLabState(labRootFor(stateDir))) ?? { hosts: [] };
     const { nodes } = await clusterNow();
     for (const { name, home } of hosts) {
@@ -188,7 +188,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
     }
   });
 
-  it('tells peers and clients other addresses than it listens on, also if the engine is killed on the way', async () => {
+  it('can advertise addresses other than the listening one, even if the engine is killed midway', async () => {
     const { name, nodes, heartbeatMs, electionTimeoutMs } = await clusterNow();
     const { hostId, address } = await hostNamed('host-3');
     const { peerPort = 0, clientPort = 0 } = nodes.find((node) => node.hostId === hostId) ?? {};
@@ -221,7 +221,7 @@ describe.skipIf(process.platform !== 'linux')('a host with a new address', { tim
       expect(await memberList(endpoint, tls, 'lb.example.test')).toContainEqual(expect.objectContaining(urls));
   });
 
-  it('leaves nothing to apply on the other hosts when its node is removed', async () => {
+  it('leaves nothing to apply on the other hosts once the moved node is removed', async () => {
     const { hostId } = await hostNamed('host-3');
     const { nodeId = '' } = (await clusterNow()).nodes.find((node) => node.hostId === hostId) ?? {};
     const change = { kind: 'remove', clusterId, nodeId } as const;

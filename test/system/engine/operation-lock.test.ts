@@ -1,6 +1,6 @@
 /**
- * Two consoles that want to change one cluster: at once, after a death, and after a sleep. Real engines, some to be killed.
- * Its other branches are in test/system/simulation/core/stories/adoption.ts.
+ * Two real engines compete to change one cluster: simultaneously, after one is killed, and after one is suspended.
+ * Other cases are in test/system/simulation/core/stories/adoption.ts.
  */
 import { readdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -64,7 +64,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     return commands.map(({ command }) => command).filter((command) => !/^(read the lock|take|release)/.test(command));
   };
 
-  it('is not needed by a console without the key that writes through SSH', async () => {
+  it('is not needed to write a key over SSH from a console without the CA key', async () => {
     await snapshotWhere(second.client, ({ clusters }) => clusters[0]?.health.level === 'ok');
     const asked = { clusterId, key: 'through-ssh', why: null };
     await second.client.keys.put({ ...asked, value: btoa('written'), seenRevision: 0 });
@@ -72,7 +72,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     expect(read.found?.value).toBe(btoa('written'));
   });
 
-  it('goes to one of two that begin at once, and the other changes nothing', async () => {
+  it('goes to one of two consoles that start at once, and the other changes nothing', async () => {
     const { sealed } = await first.client.clusters.exportKeys({ clusterId, passphrase });
     await second.client.clusters.importKeys({ sealed, passphrase });
     const before = records();
@@ -100,7 +100,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     expect((await adoptAt(second)).lastOperation).toMatchObject({ title: 'Restart orders', result: 'inProgress' });
   });
 
-  it('is lost by an owner that slept, which then stops and says so', async () => {
+  it('is taken over from a suspended owner, whose operation fails when it resumes', async () => {
     const asleep = await pauseAtStep({ stateDir: first.stateDir, resources, work: ['restart', 'orders'] }, 'Catch up');
     const takeOver = async () => {
       const restarted = async () => {
@@ -118,7 +118,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster',
     expect(locks()).toEqual([null, null, null]);
   });
 
-  it('leaves nothing when the second console destroys the cluster', async () => {
+  it('leaves no file on the hosts when the second console destroys the cluster', async () => {
     await succeeded(second.client, (await destroyCluster(second.client, { clusterId, name: 'orders' })).operationId);
     for (const { home } of consoles.lab.hosts) expect(readdirSync(home)).not.toContain('.synod');
   });

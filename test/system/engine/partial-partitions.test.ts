@@ -1,7 +1,4 @@
-/**
- * What the engine says of a cluster that serves though its nodes do not all reach each other: never that writes have stopped, nor that
- * nobody leads, while clients write without a pause.
- */
+/** During a partial partition in which clients keep writing, the status must never report an outage or no leader. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DemoCluster } from '../../../electron/cli/demo/endpoints.ts';
@@ -34,7 +31,7 @@ const partitions: Record<string, (leader: number) => Link[]> = {
   'a ring of majorities': () => majoritiesRingPartition(five),
 };
 
-describe('a cluster that serves in a partial partition', { timeout: 180_000 }, () => {
+describe('the status shows a leader and "Ready for writes" during a partial partition', { timeout: 180_000 }, () => {
   const stateDir = makeStateDir();
   let under: EngineUnderTest;
   let clients: DemoCluster;

@@ -1,4 +1,4 @@
-/** A preflight of several hosts, over real SSH servers on this computer: figures of each, and who reaches whom. */
+/** Checks several hosts over local SSH servers: each host's measurements, and the connectivity between them. */
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -16,7 +16,7 @@ import {
   startEngine,
 } from '../../fixtures/engine/engine-under-test.ts';
 
-describe.skipIf(process.platform !== 'linux')('preflight', { timeout: 120_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('the host check', { timeout: 120_000 }, () => {
   const stateDir = makeStateDir();
   const ports = { peerPort: 17_480, clientPort: 17_479 };
   let lab: LabState;
@@ -47,7 +47,7 @@ describe.skipIf(process.platform !== 'linux')('preflight', { timeout: 120_000 },
   const check = () =>
     under.client.hosts.preflight({ hostIds, dataDir: null, heartbeatMs: null, electionTimeoutMs: null, ...ports });
 
-  it('tells of each host what a node would find there, and leaves nothing', async () => {
+  it("measures each host's disk sync, clock and memory, and leaves no files", async () => {
     const { hosts } = await check();
     expect(hosts).toHaveLength(3);
     for (const { items } of hosts) {
@@ -59,7 +59,7 @@ describe.skipIf(process.platform !== 'linux')('preflight', { timeout: 120_000 },
     for (const host of lab.hosts) expect(readdirSync(host.home)).toEqual([]);
   });
 
-  it('every host calls every other on both ports, and a port that is taken is not blamed on the way', async () => {
+  it("tests both ports between all hosts, and reports a port in use as another program's", async () => {
     const free = (await check()).links;
     expect(free).toHaveLength(3 * 2 * 2);
     for (const link of free) expect(link).toMatchObject({ verdict: 'pass', roundTripMs: expect.any(Number) });
@@ -75,7 +75,7 @@ describe.skipIf(process.platform !== 'linux')('preflight', { timeout: 120_000 },
     ]);
   });
 
-  it('runs no fix but the one that was shown', async () => {
+  it('refuses to run a fix whose commands differ from those it showed', async () => {
     const request = { hostId: hostIds[0] ?? '', check: 'swap', fixId: 'swappiness', commands: ['touch ~/oops'] };
     const { operationId } = await runChange(under.client, { kind: 'hostFix', ...request });
     const operation = await ended(under.client, operationId);

@@ -1,7 +1,7 @@
 /**
- * Bad input: each is refused with its cause and the next step, changes nothing that it should not, and once put right the
- * same thing works. The hosts are real SSH servers, added as an operator's own.
- * The branches that need no real host are in test/system/simulation/core/stories/provision-refusals.ts.
+ * Each bad input is refused with its cause and a next step, has no side effects, and works once it is corrected. The
+ * hosts are real SSH servers.
+ * Cases that need no real host are in test/system/simulation/core/stories/provision-refusals.ts.
  */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -28,7 +28,7 @@ import {
 
 const isRoot = process.getuid?.() === 0;
 
-describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('adding hosts and creating a cluster', { timeout: 180_000 }, () => {
   const stateDir = makeStateDir();
   const dist = join(stateDir, 'dist');
   let resources: EngineResources;
@@ -78,7 +78,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     return error?.data;
   };
 
-  it('an unknown host key waits until that very fingerprint is confirmed', async () => {
+  it('an unknown host key is trusted only when its exact fingerprint is confirmed', async () => {
     for (const at of [0, 1, 2]) {
       const added = await under.client.hosts.add(addressOf(at));
       expect(added.reachability.state).toBe('hostKeyUnknown');
@@ -97,12 +97,12 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     );
   });
 
-  it('the same login twice is refused', async () => {
+  it('adding the same login twice is refused', async () => {
     const failure = await failureOf(under.client.hosts.add(addressOf(0, { name: 'again' })));
     expect(failure).toMatchObject({ kind: 'duplicateHost', message: expect.stringContaining('op-1') });
   });
 
-  it('a fingerprint is compared also with a key that is trusted already', async () => {
+  it('a wrong fingerprint is refused even if the host key is already trusted', async () => {
     const { hostId } = hostOf(0);
     const other = { hostId, fingerprint: labHost(1).hostKeyFingerprint };
     const rename = () => runChange(under.client, { kind: 'hostChange', ...other, name: 'renamed' });
@@ -117,7 +117,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     expect(same).toMatchObject({ name: 'op-1', reachability: { state: 'reachable' } });
   });
 
-  it('a host that does not answer is added, and refused in a cluster', async () => {
+  it('an unreachable host can be added, but not used for a cluster', async () => {
     const dead = await under.client.hosts.add({ ...addressOf(0), name: 'dead', address: '127.0.0.77', port: 9 });
     expect(dead.reachability.state).toBe('unreachable');
     const { items } = await under.client.hosts.check({ hostId: dead.hostId });
@@ -131,7 +131,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     await under.client.hosts.remove({ hostId: dead.hostId });
   });
 
-  it('a wrong key is told from a wrong address', async () => {
+  it('a wrong SSH key is reported as failed authentication, not as an unreachable host', async () => {
     const path = join(stateDir, 'stranger');
     writeFileSync(path, generateSshKeyPair().private, { mode: 0o600 });
     // Another way to write the address makes it another login.
@@ -174,7 +174,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     expect(plan.puts).toHaveLength(12);
   });
 
-  it('somebody else’s ~/.synod is not touched, and no host is changed', async () => {
+  it('a ~/.synod with foreign files is refused, and no host is changed', async () => {
     const foreign = join(labHost(2).home, '.synod');
     mkdirSync(foreign);
     writeFileSync(join(foreign, 'diary.txt'), 'mine');
@@ -192,7 +192,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
   });
 
   it.skipIf(!isRoot)(
-    'a home on a full or read-only file system is refused with the figure (needs root: mount)',
+    'a home directory on a full, read-only or noexec file system is refused with the cause (needs root: mount)',
     async () => {
       const { home } = labHost(1);
       const hostIds = [0, 1, 2].map((at) => hostOf(at).hostId);
@@ -230,7 +230,7 @@ describe.skipIf(process.platform !== 'linux')('bad input', { timeout: 180_000 },
     },
   );
 
-  it('a changed host key is refused until somebody decides', async () => {
+  it('a changed host key fails the host check, and cannot simply be confirmed', async () => {
     const known = join(stateDir, 'known_hosts');
     const other = generateSshKeyPair().public;
     const before = readFileSync(known, 'utf8');

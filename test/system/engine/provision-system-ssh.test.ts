@@ -1,4 +1,4 @@
-/** A cluster on three hosts that are reached with the system's ssh, from nothing and back to nothing. */
+/** Creates and destroys a cluster on three hosts that are reached with the system's ssh. */
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

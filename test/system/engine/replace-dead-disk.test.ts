@@ -1,4 +1,6 @@
-/** A disk that does not let go of a node's data: the node gets a successor on the same host, and the rest is cleaned once that is possible. */
+/**
+ * A node's data cannot be deleted from its disk. The node is replaced on the same host, and the data is deleted later.
+ */
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readdirSync } from 'node:fs';

@@ -1,6 +1,7 @@
 /**
- * A cluster is restored in place while its console is killed, and while it is sick. Its clients never get new files.
- * Its other branches are in test/system/simulation/core/stories/restore.ts.
+ * A cluster is restored in place while its console is killed, and while its nodes cannot start. Clients keep their
+ * certificates.
+ * Other cases are in test/system/simulation/core/stories/restore.ts.
  */
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -117,7 +118,7 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     await expect(begin(before)).rejects.toMatchObject({ data: { kind: 'nothingSetAside' } });
   });
 
-  it('ends like one run when it is killed and run again', async () => {
+  it('has the same result when it is killed and run again', async () => {
     const seen = await put('k/same', 'old');
     await killedAt('Verify');
     await until('a read', () => clients[0].get('k/same'));
@@ -178,7 +179,7 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     expect(steps.map(({ detail }) => detail)).toContainEqual(expect.stringContaining('in a snapshot of node-'));
   });
 
-  it('deletes what was set aside, and nothing else', async () => {
+  it('keeps the old data aside until a confirmed deletion, which spares the current data', async () => {
     const { generations } = await under.client.restores.setAside({ clusterId });
     const paths = generations.flatMap(({ copies }) => copies.map((copy) => copy.path));
     expect(generations.at(-1)).toMatchObject({ generation: 1, copies: { length: 3 } });

@@ -1,5 +1,5 @@
 /**
- * Two hosts of three are lost, and come back late in a recovery and after it. The judge is a client of each node.
+ * Two of three hosts are lost, and come back late in a recovery or after it. A client of each node checks the result.
  * The earlier stages are in test/system/simulation/core/stories/recovery.ts.
  */
 import { spawn } from 'node:child_process';
@@ -34,7 +34,7 @@ import { beginRecovery } from '../../fixtures/engine/recovery.ts';
 
 const LOST = ['host-2', 'host-3'];
 
-describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeout: 240_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('a lost majority that returns', { timeout: 240_000 }, () => {
   const stateDir = makeStateDir();
   const addresses = new LabAddresses(stateDir);
   const name = 'orders';
@@ -104,7 +104,7 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
       (await runChange(under.client, { kind: 'abandon', clusterId }, accepting(INTERRUPTION))).operationId,
     );
 
-  it('goes on serving beside an interrupted recovery, which can only be abandoned then', async () => {
+  it('keeps serving during an interrupted recovery, which can then only be abandoned', async () => {
     await loseMajority();
     await killAtStep({ stateDir, resources, work: ['recover', name] }, 'Start node');
     under = await startEngine(stateDir, resources);
@@ -151,7 +151,7 @@ describe.skipIf(process.platform !== 'linux')('a majority that returns', { timeo
     await clusterWhere(({ health, unfinished }) => health.level === 'ok' && unfinished.length === 0);
   });
 
-  it('is a warning while it is out of reach after a recovery, and its later writes can be saved', async () => {
+  it('causes a warning while unreachable after a recovery, and its later writes can be saved', async () => {
     await loseMajority();
     under = await startEngine(stateDir, resources);
     await succeeded(under.client, (await beginRecovery(under.client, { clusterId, name })).operationId);

@@ -1,8 +1,8 @@
 /**
- * The certificates of a cluster are replaced while clients write, also its authority's, and by an engine that is killed on the way:
- * every acknowledged write is there afterwards, never is there a second without one, and all that clients saw is one history. Then they
- * are replaced on bad days: expired, without a quorum, with hosts down, and from a computer whose clock is wrong.
- * Its other branches are in test/system/simulation/core/stories/rotation.ts.
+ * A cluster's certificates and CA are replaced under write load, also when the engine is killed midway. No acknowledged
+ * write is lost, writes never pause for a second, and the clients' history is linearizable. Then they are replaced when
+ * expired, without a quorum, with hosts down, and from a computer whose clock is wrong.
+ * Other cases are in test/system/simulation/core/stories/rotation.ts.
  */
 import { X509Certificate } from 'node:crypto';
 import { existsSync, globSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -151,7 +151,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     expect(await under.client.audit.list({ limit: 1 })).toMatchObject([{ kind: 'certificatesRotate', why: 'a test' }]);
   });
 
-  it('replaces the CA despite lost hosts, a renewal in the pause and a kill, and refuses the old files only after the finish', async () => {
+  it('replaces the CA despite lost hosts, a renewal and a kill, and refuses old clients only at the end', async () => {
     const [old, before] = [await filesNow(), await pids()];
     const few = await withTwoHostsUnwritable(async () => ended(under.client, await rotate({ authority: true })));
     expect(few.failure?.message).toContain('Only 1 of 3 nodes trust the new CA');
@@ -200,7 +200,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     expect(await pids()).toEqual(before);
   });
 
-  it('changes nothing if the clocks would make new certificates useless', async () => {
+  it('changes nothing if clock skew would make the new certificates invalid', async () => {
     const before = await onHosts('tls/peer.pem');
     await under.engine.close();
     under = await startEngine(stateDir, resources, { clock: () => Date.now() + 3 * 86_400_000 });
@@ -212,7 +212,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     under = await startEngine(stateDir, resources);
   });
 
-  it('renews expired certificates with two hosts of three down, and those of each host that returns', async () => {
+  it('renews expired certificates with two of three hosts down, and on each host that returns', async () => {
     const files = await filesNow();
     await until('a write', () => swapped(files, 'a', 'kept'));
     await expire('nodes');
@@ -233,7 +233,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     expect([await filesNow(), await admitted(files), (await view()).unfinished]).toEqual([files, ALL, []]);
   });
 
-  it('replaces an authority that has expired, without being asked to', async () => {
+  it('also replaces the CA if it has expired, without being asked to', async () => {
     await expire('authority');
     const { outcome } = await succeeded(under.client, await rotate({}));
     expect(outcome).toContain('Its CA was no longer valid');

@@ -1,4 +1,4 @@
-/** The library of the hosts' runtime, and the patches that load it. binutils is the judge. */
+/** The libatomic replacement for the hosts' Node.js runtime, and the patches that load it, checked with binutils. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,13 +20,13 @@ const run = (program: string, ...words: string[]) =>
 const readElf = (option: string, path: string) => run('readelf', '--wide', option, path);
 const symbolsOf = (path: string) => readElf('--dyn-syms', path).split('\n');
 
-it('the committed libraries are what their source builds', () => {
+it('the committed libatomic replacements match a build from their source', () => {
   run('sh', join(sources, 'build.sh'), folder);
   for (const name of ['x64.so', 'arm64.so'])
     expect(readFileSync(join(folder, name)).equals(readFileSync(join(sources, name))), name).toBe(true);
 });
 
-it('the function exchanges objects of every size and alignment, and loses no update between threads', () => {
+it('the atomic compare-and-exchange handles every size and alignment, and loses no update', () => {
   const option = process.arch === 'x64' ? '-mcx16' : '-mno-outline-atomics';
   const [source, trial] = [join(root, 'test/fixtures/compare-exchange-trial.c'), join(folder, 'trial')];
   run('gcc', '-O2', '-fno-strict-aliasing', '-pthread', option, '-o', trial, source);
@@ -36,7 +36,7 @@ it('the function exchanges objects of every size and alignment, and loses no upd
 describe.for([
   ['x64', 'x86_64'],
   ['arm64', 'aarch64'],
-] as const)('the runtime for %s', ([architecture, machine]) => {
+] as const)('the Node.js runtime for %s', ([architecture, machine]) => {
   const pinned = hostRuntimes[architecture];
   const patched = join(folder, architecture, 'node');
   let published = '';
@@ -47,14 +47,14 @@ describe.for([
     copyPatchedRuntime(published, patched, architecture);
   }, 300_000);
 
-  it('imports nothing from libatomic that the library lacks', () => {
+  it('imports no libatomic symbol that the replacement library lacks', () => {
     const namesIn = (path: string, pattern: RegExp) => symbolsOf(path).flatMap((line) => pattern.exec(line)?.[1] ?? []);
     const imported = namesIn(published, / UND (\S+@LIBATOMIC\S*|__atomic\S*)/);
     const exported = namesIn(join(sources, `${architecture}.so`), / FUNC .* \d+ (\S+)/);
     expect(imported).toEqual(exported.map((name) => name.replace('@@', '@')));
   });
 
-  it('is patched at the offsets that its sections have', () => {
+  it('has patch offsets that match its ELF sections', () => {
     const sections = readElf('--sections', published);
     const startOf = (name: string) => Number(`0x${new RegExp(`\\${name} +\\w+ +\\w+ (\\w+)`).exec(sections)?.[1]}`);
     const entries = Number(/contains (\d+) entries/.exec(readElf('--dynamic', published))?.[1]);
@@ -86,7 +86,7 @@ describe.for([
   });
 });
 
-it("the patched runtime takes the function from the host's libatomic if there is one", () => {
+it("the patched runtime prefers the host's libatomic if there is one", () => {
   const bindings = run('sh', '-c', 'LD_DEBUG=bindings "$0" --version 2>&1', join(folder, process.arch, 'node'));
   expect(bindings).toMatch(/\/node .* to \S+\/libatomic\.so\.1 .*`__atomic_compare_exchange'/);
 });

@@ -1,4 +1,4 @@
-/** Two consoles each recover a cluster on another host. The operator follows the status, and etcdctl is the judge. */
+/** Two consoles each recover one cluster on a different host. The operator follows the status, and etcdctl checks. */
 import { execFile, spawn } from 'node:child_process';
 import { cpSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ type Host = (typeof HOSTS)[number];
 
 const runs = process.platform === 'linux' && hasEtcdctl;
 
-describe.skipIf(!runs)('two clusters that have both served (needs etcdctl)', { timeout: 300_000 }, () => {
+describe.skipIf(!runs)('two rival recovered clusters with writes (needs etcdctl)', { timeout: 300_000 }, () => {
   const [annDir, bobDir] = [makeStateDir(), makeStateDir()];
   const addresses = new LabAddresses(annDir);
   const lab = labLayout(labRootFor(annDir));
@@ -111,7 +111,7 @@ describe.skipIf(!runs)('two clusters that have both served (needs etcdctl)', { t
     rmSync(bobDir, { recursive: true, force: true });
   });
 
-  it("become one, and the saved file restores the other's writes", async () => {
+  it('are reduced to one cluster, and a saved file restores the writes of the discarded one', async () => {
     for (const [stateDir, host] of [
       [annDir, 'host-1'],
       [bobDir, 'host-2'],

@@ -124,7 +124,9 @@ const leaksIn = (answers: object) =>
         ?.map((at) => `${name}: ${at}`) ?? [],
   );
 
-it('shows a viewer no key, value, secret or command, and names each author', { timeout: 240_000 }, async () => {
+it('the engine sends a viewer no key, value, secret or command, and names the author of each change', {
+  timeout: 240_000,
+}, async () => {
   const fromUnixMs = Date.now() - 10_000;
   const { clusterId } = await cluster.view();
   const watching = new AbortController();

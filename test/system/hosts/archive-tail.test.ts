@@ -13,7 +13,7 @@ import { labObstacle } from '../../lab/obstacle.ts';
 const obstacle = labObstacle();
 
 it.skipIf(obstacle !== null)(
-  `archives the last write at a stop and a destroy (skipped: ${obstacle})`,
+  `under systemd, the last write is archived when a node is stopped or destroyed (skipped: ${obstacle})`,
   { timeout: 400_000 },
   async () => {
     const [stateDir, lab] = [makeStateDir(), await startLab({ hosts: 1 })];

@@ -1,8 +1,8 @@
 /**
- * What changes on hosts with systemd between a plan and its apply, or while it is applied: the failure names host, cause and next step, and
- * the hosts are as they were or gone on from. One cluster goes through all of it and is taken off in the end. Elsewhere:
- * passwords of sudo (`system-place.test.ts`), silent
- * connections (`test/system/ssh/failures.test.ts`), two consoles at once (`test/system/engine/operation-lock.test.ts`).
+ * Hosts with systemd change between a plan and its apply, or during the apply. Each failure names the host, cause and
+ * next step, and the hosts are unchanged or the apply can resume. All tests share one cluster.
+ * See also system-place.test.ts for sudo passwords, test/system/ssh/failures.test.ts for silent connections, and
+ * test/system/engine/operation-lock.test.ts for two consoles at once.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -151,7 +151,7 @@ describe.skipIf(obstacle !== null)(
       rmSync(stateDir, { recursive: true, force: true });
     });
 
-    it('a clock that is ten minutes off, and one machine id on two hosts: both are warned of', async () => {
+    it('the plan warns of a clock that is ten minutes off, and of two hosts with one machine id', async () => {
       await lab.host(2).moveClock(600);
       await under.engine.close();
       under = await startEngine(stateDir, resources, slowTimeouts);
@@ -161,7 +161,7 @@ describe.skipIf(obstacle !== null)(
       expect(warnings.join(' ')).toMatch(/db1 and db3 have the same machine id/);
     });
 
-    it.each(faults)('$what: the host is named, and is not changed', async ({ on, ...fault }) => {
+    it.each(faults)('$what: the apply fails, names the host, and leaves it unchanged', async ({ on, ...fault }) => {
       const host = lab.host(on);
       // Which also shows that the fault before this one is over.
       const { hash, refusals } = await planned();
@@ -188,7 +188,7 @@ describe.skipIf(obstacle !== null)(
       }
     });
 
-    it('none of these has changed another host', async () => {
+    it('the failed applies have left all hosts unchanged', async () => {
       expect(await captures()).toEqual(before);
     });
 
@@ -207,7 +207,7 @@ describe.skipIf(obstacle !== null)(
     const inMidUpload = async (host: LabHost) =>
       await until('the upload', async () => (await arrivedBytes(host)) > MEGABYTE, 60_000);
 
-    it('a disk that is full in the middle of an upload', async () => {
+    it('a disk that fills during an upload fails the apply, and leaves no truncated runtime', async () => {
       const host = lab.host(2);
       await host.limitRate(SLOW_KBIT);
       const applying = apply();
@@ -226,7 +226,7 @@ describe.skipIf(obstacle !== null)(
       expect(await host.root('find /opt/synod -name node -type f')).toBe('');
     });
 
-    it('a connection that is lost in mid-step and stays so: it is said, and what had arrived is gone on from', async () => {
+    it('a connection lost for good during an upload fails the apply, and keeps the partial upload', async () => {
       const host = lab.host(2);
       await host.limitRate(SLOW_KBIT);
       const applying = apply();
@@ -243,7 +243,7 @@ describe.skipIf(obstacle !== null)(
       await reconnect(host);
     });
 
-    it('a connection that is lost in mid-step and comes back: the operation goes on by itself', async () => {
+    it('an apply resumes by itself when a lost connection comes back', async () => {
       const host = lab.host(2);
       const was = await arrivedBytes(host);
       const applying = apply();
@@ -256,7 +256,7 @@ describe.skipIf(obstacle !== null)(
       expect(await planned()).toMatchObject({ changes: 0, refusals: [] });
     });
 
-    it('a console that never heard of the cluster comes and goes on one of its hosts, and leaves it alone', async () => {
+    it('another console can create and destroy a cluster on these hosts without affecting this one', async () => {
       await atAnotherConsole(async (other, ids) => {
         const second = { name: 'second', hostIds: ids, peerPort: 3380, clientPort: 3379, place: 'system' as const };
         const created = await runChange(other, { kind: 'clusterCreate', ...second });
@@ -281,7 +281,7 @@ describe.skipIf(obstacle !== null)(
       }
     }
 
-    it('after all of it, the cluster is taken off and every host is what it was', async () => {
+    it('destroying the cluster afterwards returns every host to its original state', async () => {
       const { client } = under;
       const { operationId } = await destroyCluster(client, { clusterId, name: 'orders' });
       const { outcome } = await succeeded(client, operationId);

@@ -1,4 +1,4 @@
-/** Nodes below a login's home on a real Debian host: with and without a systemd of the login's own. */
+/** The home installation mode on a real Debian host, with and without a systemd user instance. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hostPaths } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { AgentClient } from '../../fixtures/agent/agent-client.ts';
@@ -16,7 +16,7 @@ const nodeId = 'n-test0001';
 const place = hostPaths('home', '/home/plain');
 const { unit } = place.node(nodeId);
 
-describe.skipIf(obstacle !== null)(`the place 'home' (skipped: ${obstacle})`, { timeout: 5 * PATIENCE_MS }, () => {
+describe.skipIf(obstacle !== null)(`a node in home mode (skipped: ${obstacle})`, { timeout: 5 * PATIENCE_MS }, () => {
   let lab: Lab;
   let host: LabHost;
 
@@ -39,7 +39,7 @@ describe.skipIf(obstacle !== null)(`the place 'home' (skipped: ${obstacle})`, { 
     await host.boot();
   };
 
-  it('is kept by a supervisor where the login has no systemd, and stays down when the host is restarted', async () => {
+  it('runs under a supervisor without a systemd user instance, and stays down after a reboot', async () => {
     const node: InstalledNode = { host, place, user: 'plain', nodeId };
     await install(node);
     let agent = await agentOf(node);
@@ -52,7 +52,7 @@ describe.skipIf(obstacle !== null)(`the place 'home' (skipped: ${obstacle})`, { 
     await remove(agent);
   });
 
-  it("gets a supervisor of the new release from the login's systemd at an upgrade", async () => {
+  it("gets the new release's supervisor from the systemd user instance at an upgrade", async () => {
     const node: InstalledNode = { host, place, user: 'plain', nodeId, userUnit: true };
     await install(node);
     const agent = await agentOf(node);
@@ -71,7 +71,7 @@ describe.skipIf(obstacle !== null)(`the place 'home' (skipped: ${obstacle})`, { 
     await remove(agent);
   });
 
-  it('is started with the host where the login has one, and outlives a killed supervisor', async () => {
+  it('survives a killed supervisor and starts at boot, with a systemd user instance', async () => {
     const node: InstalledNode = { host, place, user: 'plain', nodeId, userUnit: true };
     await install(node);
     let agent = await agentOf(node);

@@ -1,4 +1,4 @@
-/** A cluster below a login's home, on a host that ends a login's processes: the login is made to linger, and the node comes back with the host. */
+/** A host kills a user's processes at logout. Synod enables lingering, so that the node starts with the host. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -17,7 +17,7 @@ import { addLabHost, buildLightResources } from '../../fixtures/hosts/lab-fleet.
 
 const obstacle = labObstacle();
 
-describe.skipIf(obstacle !== null)(`units of a login (skipped: ${obstacle})`, { timeout: 240_000 }, () => {
+describe.skipIf(obstacle !== null)(`with KillUserProcesses=yes (skipped: ${obstacle})`, { timeout: 240_000 }, () => {
   const stateDir = makeStateDir();
   let lab: Lab;
   let under: EngineUnderTest;
@@ -34,14 +34,14 @@ describe.skipIf(obstacle !== null)(`units of a login (skipped: ${obstacle})`, { 
 
   const solo = { name: 'solo', peerPort: null, clientPort: null };
 
-  it('cannot be had without rights, so the plan is refused', async () => {
+  it('a plan is refused for a user who cannot enable lingering', async () => {
     const hostId = await addLabHost(under.client, lab.host(1), { name: 'plain', user: 'plain' });
     const { refusals } = await previewChange(under.client, { kind: 'clusterCreate', ...solo, hostIds: [hostId] });
     expect(refusals).toEqual([expect.stringMatching(/KillUserProcesses.*enable-linger plain/)]);
     await under.client.hosts.remove({ hostId });
   });
 
-  it('are not needed in the system place, whose data must be where its node has room and access', async () => {
+  it('the system mode refuses only a data directory that is under /home or too small', async () => {
     const host = lab.host(1);
     const hostId = await addLabHost(under.client, host, { name: 'root', user: 'root' });
     const refusals = async (dataFolders: Record<string, string>) =>
@@ -65,7 +65,7 @@ describe.skipIf(obstacle !== null)(`units of a login (skipped: ${obstacle})`, { 
     await under.client.hosts.remove({ hostId });
   });
 
-  it('start a node with its host, and go with it', async () => {
+  it('a systemd user unit starts the node at boot, and is removed with the cluster', async () => {
     const host = lab.host(1);
     const { client } = under;
     const hostId = await addLabHost(client, host, { name: 'alpha', user: 'ops' });

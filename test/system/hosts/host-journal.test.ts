@@ -7,7 +7,7 @@ import { labObstacle } from '../../lab/obstacle.ts';
 
 const obstacle = labObstacle();
 
-describe.skipIf(obstacle !== null)(`the journal of a host (skipped: ${obstacle})`, { timeout: 60_000 }, () => {
+describe.skipIf(obstacle !== null)(`reading a host's journal (skipped: ${obstacle})`, { timeout: 60_000 }, () => {
   let lab: Lab;
   const pool = new SshPool({ knownHostsPaths: [] });
   beforeAll(async () => {
@@ -32,7 +32,7 @@ describe.skipIf(obstacle !== null)(`the journal of a host (skipped: ${obstacle})
     return (await pageOfHostJournal(connection, { from: { kind: 'end' }, take: 'before', lines })).entries;
   };
 
-  it('is read whole', async () => {
+  it('returns long entries and entries with repeated fields in full', async () => {
     const long = 'long '.repeat(2000).trim();
     await write(`MESSAGE=${long}\nPRIORITY=4\nSYSLOG_IDENTIFIER=first`);
     await write('MESSAGE=twice\nPRIORITY=4\nPRIORITY=4\nSYSLOG_IDENTIFIER=one\nSYSLOG_IDENTIFIER=two');
@@ -43,7 +43,7 @@ describe.skipIf(obstacle !== null)(`the journal of a host (skipped: ${obstacle})
     expect(twice?.identifier?.split(' ').sort()).toEqual(['one', 'two']);
   });
 
-  it('is read without its longest lines where they are too many', async () => {
+  it('replaces very long lines with a placeholder if a page has too many of them', async () => {
     await write(`MESSAGE=${'long '.repeat(9000)}`, 400);
     const entries = await page(400);
     expect(entries).toHaveLength(400);

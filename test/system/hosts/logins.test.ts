@@ -1,4 +1,4 @@
-/** Logins as hosts have them: sudo-rs in place of sudo, csh and fish as shells, and logins that are let in and run nothing. */
+/** Unusual logins: sudo-rs instead of sudo, tcsh and fish as shells, and accounts that cannot run commands. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { sh } from '../../../electron/engine/hosts/ssh/basics/shell-command.ts';
 import { elevatedExecutor, findLoginRights, trySudoPassword } from '../../../electron/engine/hosts/ssh/elevation.ts';
@@ -10,7 +10,7 @@ import { installPackages } from '../../lab/packages.ts';
 
 const obstacle = labObstacle();
 
-describe.skipIf(obstacle !== null)(`logins (skipped: ${obstacle})`, { timeout: 300_000 }, () => {
+describe.skipIf(obstacle !== null)(`unusual SSH accounts (skipped: ${obstacle})`, { timeout: 300_000 }, () => {
   let lab: Lab;
   let pool: SshPool;
   beforeAll(async () => {
@@ -27,7 +27,7 @@ describe.skipIf(obstacle !== null)(`logins (skipped: ${obstacle})`, { timeout: 3
     return await pool.connection({ address, port, user, auth: [{ kind: 'key', path: keyPath }] }, { key });
   };
 
-  it('sudo-rs tells who may become root, and makes them it', async ({ skip }) => {
+  it("with sudo-rs, each user's rights are detected, and commands run as root", async ({ skip }) => {
     const missing = await installPackages(lab.host(1), ['sudo-rs'], 'trixie');
     if (missing !== null) return skip(`skipped: ${missing}`);
     await lab.host(1).root('ln -sf /usr/lib/cargo/bin/sudo /usr/bin/sudo');
@@ -50,7 +50,7 @@ describe.skipIf(obstacle !== null)(`logins (skipped: ${obstacle})`, { timeout: 3
     }
   });
 
-  it.for(['tcsh', 'fish'])('%s as the login shell runs commands as they are', async (shell, { skip }) => {
+  it.for(['tcsh', 'fish'])('the login shell %s gets special characters unchanged', async (shell, { skip }) => {
     const missing = await installPackages(lab.host(2), [shell]);
     if (missing !== null) return skip(`skipped: ${missing}`);
     await lab.host(2).root(`usermod --shell "$(command -v ${shell})" plain; echo 'echo Welcome!' > /home/plain/.cshrc`);
@@ -62,7 +62,7 @@ describe.skipIf(obstacle !== null)(`logins (skipped: ${obstacle})`, { timeout: 3
   it.each([
     ['an expired password', 'chage --lastday 0 deploy', 'Password change required'],
     ['no shell', 'chage --lastday -1 deploy; usermod --shell /usr/sbin/nologin deploy', 'not available'],
-  ])('a login with %s is told from one that works', async (what, change, said) => {
+  ])('an account with %s is reported as failed authentication', async (what, change, said) => {
     await lab.host(2).root(change);
     const connection = await as('deploy', 2, what);
     await expect(connection.exec(sh`true`)).rejects.toMatchObject({

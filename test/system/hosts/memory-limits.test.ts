@@ -72,7 +72,7 @@ describe.skipIf(obstacle !== null)(`hosts with memory limits (skipped: ${obstacl
     rmSync(stateDir, { recursive: true, force: true });
   });
 
-  it('a large node accepts only what the small one can hold, and the status names that one', async () => {
+  it('the smallest node sets the quota for all nodes, and the status names its host', async () => {
     await snapshotWhere(under.client, ({ clusters }) =>
       (clusters[0]?.nodes ?? []).every(({ sample }) => sample?.store.limitedBy === 3),
     );
@@ -81,14 +81,14 @@ describe.skipIf(obstacle !== null)(`hosts with memory limits (skipped: ${obstacl
     expect(await (await connect(2)).get('first/0', { timeoutMs: 20_000 })).toBe(VALUE);
   });
 
-  it('a host that is too small is refused', async () => {
+  it('adding a node on a host with too little memory is refused', async () => {
     const node = { hostId: hostIds[3] ?? '', dataFolder: null, peerPort: null, clientPort: null };
     const change = { kind: 'add', clusterId, ...node } as const;
     const { refusals } = await previewChange(under.client, { kind: 'membersChange', change });
     expect(refusals).toEqual([expect.stringContaining('db4 has memory for only 44.8 MiB')]);
   });
 
-  it('a node that was away catches up although all its data was replaced', async () => {
+  it('a small node catches up without running out of memory after all keys were replaced', async () => {
     const { client } = under;
     const nodeId = (await nodes())[2]?.nodeId ?? '';
     await succeeded(client, (await runChange(client, { kind: 'nodeStop', clusterId, nodeId })).operationId);

@@ -22,7 +22,7 @@ const obstacle = labObstacle();
 const USERS = ['plain', 'deploy', 'ops'] as const;
 const OWN_JOB = '17 3 * * * echo "100\\% mine"';
 
-describe.skipIf(obstacle !== null)(`the home mode (skipped: ${obstacle})`, { timeout: 240_000 }, () => {
+describe.skipIf(obstacle !== null)(`the home installation mode (skipped: ${obstacle})`, { timeout: 240_000 }, () => {
   const stateDir = makeStateDir();
   const hostIds = new Map<string, string>();
   let lab: Lab;
@@ -50,7 +50,7 @@ describe.skipIf(obstacle !== null)(`the home mode (skipped: ${obstacle})`, { tim
     rmSync(stateDir, { recursive: true, force: true });
   });
 
-  it('refuses data in memory unless that is allowed', async () => {
+  it('refuses a data directory on tmpfs unless that is explicitly allowed', async () => {
     await lab.host(1).root('mkdir /mnt/ram; mount -t tmpfs -o mode=1777 tmpfs /mnt/ram');
     const request = { ...requestFor('ops'), dataFolders: { [hostIds.get('ops') ?? '']: '/mnt/ram' } };
     expect(await previewChange(under.client, request)).toMatchObject({
@@ -61,7 +61,7 @@ describe.skipIf(obstacle !== null)(`the home mode (skipped: ${obstacle})`, { tim
     expect((await previewChange(under.client, { ...request, allowUnsafeDisk: true })).refusals).toEqual([]);
   });
 
-  it('refuses a node that would stay down unless the mode is named, and an apply repairs it', async () => {
+  it('refuses a node that would not start at boot unless the mode is explicit, and repairs it later', async () => {
     const { client } = under;
     await lab.host(1).root('echo plain > /etc/cron.deny');
     expect(await previewChange(client, requestFor('plain'))).toMatchObject({
@@ -81,7 +81,7 @@ describe.skipIf(obstacle !== null)(`the home mode (skipped: ${obstacle})`, { tim
     expect((await previewChange(client, { kind: 'clusterApply', cluster: 'plain' })).changes).toBe(0);
   });
 
-  it('serves clients after a power cut without sudo, with its password and without one', async () => {
+  it('serves clients after a power cut, for users with no sudo, a sudo password or passwordless sudo', async () => {
     const { client } = under;
     await client.hosts.provideSecret({ hostId: hostIds.get('deploy') ?? '', secret: PASSWORD, purpose: 'sudo' });
     for (const user of ['deploy', 'ops'] as const)
@@ -104,7 +104,7 @@ describe.skipIf(obstacle !== null)(`the home mode (skipped: ${obstacle})`, { tim
     under = await startEngine(stateDir, await buildLightResources(join(stateDir, 'dist')));
   });
 
-  it('removes with the cluster what it has added', async () => {
+  it('removes its crontab and lingering entries when the clusters are destroyed', async () => {
     const { client } = under;
     await client.hosts.provideSecret({ hostId: hostIds.get('deploy') ?? '', secret: PASSWORD, purpose: 'sudo' });
     for (const cluster of (await client.fleet.get()).clusters)

@@ -1,4 +1,4 @@
-/** What a preflight finds on real hosts with something wrong, each named with its figure, and one of them put right. */
+/** The host check reports each problem of real hosts with its measurement, and fixes one of them. */
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runChange } from '../../../electron/contract/change-kinds.ts';
@@ -22,7 +22,7 @@ import { buildLightResources } from '../../fixtures/hosts/lab-fleet.ts';
 const obstacle = labObstacle();
 const twins = 'c0ffee00c0ffee00c0ffee00c0ffee00';
 
-describe.skipIf(obstacle !== null)(`preflight of real hosts (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
+describe.skipIf(obstacle !== null)(`the host check on real hosts (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
   const stateDir = makeStateDir();
   let lab: Lab;
   let under: EngineUnderTest;
@@ -56,7 +56,7 @@ describe.skipIf(obstacle !== null)(`preflight of real hosts (skipped: ${obstacle
   const found = (items: HostCheckResult[] | undefined, name: string) => items?.find((item) => item.check === name);
   const idOf = (number: number) => views[number - 1]?.hostId;
 
-  it('hosts that are well reach each other, and their data disk is the one that is measured', async () => {
+  it('passes healthy hosts and all their links, and measures their data disk', async () => {
     const { items, links } = await check();
     for (const each of items) {
       expect(found(each, 'file system')).toMatchObject({ verdict: 'pass', found: 'ext4 at /srv/data' });
@@ -71,7 +71,7 @@ describe.skipIf(obstacle !== null)(`preflight of real hosts (skipped: ${obstacle
     for (const host of lab.hosts) expect(await host.root('ls -A /srv/data /home/ops | grep synod || true')).toBe('');
   });
 
-  it('names the link that a firewall drops, the one that it rejects, the slow disk, the twin and the wrong clock', async () => {
+  it('reports a dropped link, a rejected link, a slow disk, a duplicate machine id and clock skew', async () => {
     const [one, two, three] = [lab.host(1), lab.host(2), lab.host(3)];
     const chain = (rule: string) =>
       `nft 'table inet theirs { chain input { type filter hook input priority 0; ${rule}; }; }'`;
@@ -106,7 +106,7 @@ describe.skipIf(obstacle !== null)(`preflight of real hosts (skipped: ${obstacle
     expect(found(items[1], 'machine identity')).toMatchObject({ verdict: 'warn', fix: { fixId: 'machineId' } });
   });
 
-  it('does not call a host reachable whose password has expired, until it runs commands again', async () => {
+  it('reports an expired password as failed authentication until it is renewed', async () => {
     const host = lab.host(1);
     await host.root('chage -d 0 plain');
     const { hosts } = under.client;
@@ -129,7 +129,7 @@ describe.skipIf(obstacle !== null)(`preflight of real hosts (skipped: ${obstacle
     await hosts.remove({ hostId: added.hostId });
   });
 
-  it('puts a twin right with the password that sudo asks for, and says so only after another look', async () => {
+  it('fixes a duplicate machine id with the sudo password, and then passes', async () => {
     const { items } = await check();
     const fix = found(items[1], 'machine identity')?.fix;
     const asked = {

@@ -1,6 +1,6 @@
 /**
- * Servers of a strict security team: one session a connection, no SFTP, no forwarding, no root login, sudo that wants a terminal, umask
- * 0077, /tmp without exec, slow logins. A cluster goes there and away again, over both transports.
+ * Hardened hosts: one session per connection, no SFTP, no forwarding, no root login, sudo that needs a terminal, umask
+ * 0077, a noexec /tmp and slow logins. A cluster is created and destroyed over both SSH transports.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ import { labObstacle } from '../../lab/obstacle.ts';
 
 const obstacle = labObstacle();
 
-describe.skipIf(obstacle !== null)(`strict hosts (skipped: ${obstacle})`, { timeout: 240_000 }, () => {
+describe.skipIf(obstacle !== null)(`hosts with hardened SSH (skipped: ${obstacle})`, { timeout: 240_000 }, () => {
   const stateDir = makeStateDir();
   let lab: Lab;
   let under: EngineUnderTest;
@@ -49,7 +49,7 @@ describe.skipIf(obstacle !== null)(`strict hosts (skipped: ${obstacle})`, { time
   });
 
   it.for(['home', 'system'] as const)(
-    'carry a cluster in the %s place, and equal what they were afterwards',
+    'run a cluster in %s mode, and return to their original state when it is destroyed',
     async (place) => {
       const capture = `find /home/ops /tmp /opt /etc/synod /var/lib/synod /etc/systemd/system -xdev -printf '%p %y %m %u:%g\\n' 2>/dev/null | sort; cat /etc/passwd`;
       const captures = () => Promise.all(lab.hosts.map((host) => host.root(capture)));

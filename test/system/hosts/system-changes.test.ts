@@ -1,7 +1,6 @@
 /**
- * On real hosts with systemd, where files are root's and nodes run as another user: a new authority, a move to another disk,
- * a restored cluster beside the first, a restore in place, faults in the kernel that outlive their console, and a host
- * that loses its power.
+ * Changes to clusters in system mode, where root owns the files and nodes run as another user: a new CA, a move to
+ * another disk, restores, packet faults that outlive their console, and a host that loses power.
  */
 import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,7 +30,7 @@ import { handshakes, packetRound, tracesOn } from './packet-round.ts';
 
 const obstacle = labObstacle();
 
-describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
+describe.skipIf(obstacle !== null)(`a cluster in system mode (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
   const stateDir = makeStateDir();
   const path = join(stateDir, 'orders.backup');
   let lab: Lab;
@@ -105,7 +104,7 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     });
   const valuesOf = (id: string) => Promise.all([0, 1, 2].map(async (at) => (await valueOf(id, at))?.[0]));
 
-  it('get a new authority, and their keys stay readable for the node alone', async () => {
+  it('gets a new CA, and its private keys stay readable only by root and the node', async () => {
     const client = await clientOf(clusterId);
     await client.put('k', 'kept');
     const request = { kind: 'certificatesRotate', clusterId, authority: true, finish: true } as const;
@@ -121,7 +120,7 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     });
   });
 
-  it('move data from their disk to that of the system and back, as the same user', async () => {
+  it("moves a node's data to the system disk and back, with the same owner and mode", async () => {
     const nodeId = await nodeOn(clusterId, 1);
     const host = lab.host(1);
     const before = await host.root('stat -c "%U:%G %a" /srv/data/synod/*/data');
@@ -134,7 +133,7 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     expect(await valuesOf(clusterId)).toEqual(['kept', 'kept', 'kept']);
   });
 
-  it('are backed up through SSH without the key, and restored into a cluster beside, which grows without its seed', async () => {
+  it('is backed up over SSH without the CA key, and restored as a new cluster that can add a node', async () => {
     const kept = await valueOf(clusterId, 0);
     const key = join(stateDir, 'clusters', clusterId, 'ca.key');
     renameSync(key, `${key}.away`);
@@ -162,7 +161,7 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     for (const host of first) expect(await host.root('find /var/lib/synod /srv/data -name "seed*"')).toBe('');
   });
 
-  it('are restored in place, and go back to data that an earlier release has set aside as root', async () => {
+  it('is restored in place, and rolled back to set-aside data that root owns', async () => {
     const { fleet } = under.client;
     const id = (await fleet.get()).clusters.find(({ name }) => name === 'copy')?.clusterId ?? '';
     const confirmed = async (request: ChangeRequestOf<'clusterRestore' | 'setAsideDelete'>) =>
@@ -184,14 +183,14 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     await nothingToDo(id);
   });
 
-  it('are hidden from the node of the other cluster', async () => {
+  it("has its node's configuration hidden from another cluster's node on the same host", async () => {
     const seen = await lab
       .host(1)
       .root("for pid in $(systemctl show -P MainPID 'synod-*'); do ls /proc/$pid/root/etc/synod/nodes | wc -l; done");
     expect(seen).toBe('1\n1\n');
   });
 
-  it('send backups to the folder as the host has mounted it now, without an apply', async () => {
+  it('writes backups to a directory that was mounted later, without an apply', async () => {
     const { client } = under;
     // The data disks have no room for backups.
     const copy = {
@@ -214,7 +213,7 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     await onAll('groupdel backups');
   });
 
-  it('have rules in the kernel that refuse the clients of one host at one cluster', async () => {
+  it("gets a packet fault that resets only one host's clients, and only on its own port", async () => {
     const { fleet } = under.client;
     const copy = (await fleet.get()).clusters.find(({ name }) => name === 'copy');
     const aim = { clusterId: copy?.clusterId ?? '', nodeIds: [copy?.nodes[0]?.nodeId ?? ''], clients: ['db2'] };
@@ -229,7 +228,7 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     expect(await tracesOn(lab.host(1))).toBe('');
   });
 
-  it(`have rules that expire although console, agents and nodes are killed (seed ${crashSeed})`, async () => {
+  it(`has packet faults that expire although console, agents and nodes are killed (seed ${crashSeed})`, async () => {
     await under.engine.close();
     onTestFinished(async () => void (under = await startEngine(stateDir, resources)), 60_000);
     const ports = first.flatMap(({ address: host }) => [2379, 2380].map((port) => ({ host, port })));
@@ -237,7 +236,7 @@ describe.skipIf(obstacle !== null)(`clusters on hosts (skipped: ${obstacle})`, {
     await packetRound(site, 'drop packets: follower', new Random(crashSeed));
   });
 
-  it('replace a host without power; when it is back it does no harm, and is cleaned', async () => {
+  it("replaces a powered-off host's node, which is harmless on its return and is then cleaned up", async () => {
     const host = lab.host(2);
     const nodeId = await nodeOn(clusterId, 2);
     await host.cut();

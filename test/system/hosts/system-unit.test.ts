@@ -1,4 +1,4 @@
-/** Nodes that the host's systemd keeps, on a real Debian host: started, watched, left down, and started again. */
+/** A node under systemd on a real Debian host: its start, logs, watchdog, faults and restarts. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hostPaths } from '../../../cluster-node/shared/contract/host/host-layout.ts';
 import type { LogPageRequest } from '../../../cluster-node/shared/contract/calls/log-page.ts';
@@ -20,7 +20,7 @@ const { unit, config, stateDir } = place.node(nodeId);
 /** On the data disk, which is a mount of its own. */
 const dataDir = `/srv/data/synod/${nodeId}/data`;
 
-describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, { timeout: 5 * PATIENCE_MS }, () => {
+describe.skipIf(obstacle !== null)(`a node's systemd unit (skipped: ${obstacle})`, { timeout: 5 * PATIENCE_MS }, () => {
   let lab: Lab;
   let host: LabHost;
   let node: InstalledNode;
@@ -43,13 +43,13 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
   const service = () =>
     until('a known state', async () => (await agent.call('nodes', {})).nodes.find(({ state }) => state !== 'unknown'));
 
-  it('writes a unit that systemd finds nothing wrong with, and little to be exposed', async () => {
+  it('passes systemd-analyze verify, with an exposure level below 2', async () => {
     expect(await host.root(`systemd-analyze verify ${unit.path} 2>&1`)).toBe('');
     const security = await host.root(`systemd-analyze security --no-pager ${unit.name}`);
     expect(Number(/exposure level for .*: ([\d.]+)/.exec(security)?.[1])).toBeLessThan(2);
   });
 
-  it('starts a node that says so itself, as a user of its own', async () => {
+  it('runs the node as the user synod, and shows the status that the node reports', async () => {
     expect(await agent.call('start', { nodeId })).toMatchObject({ state: 'running', restarts: 0 });
     await until('figures', () => agent.latest(nodeId)?.node?.role === 'leader', PATIENCE_MS);
     expect(await ofUnit('ActiveState')).toBe('active');
@@ -61,7 +61,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     );
   });
 
-  it('has the log in the journal, with priorities', async () => {
+  it('logs to the journal with the right priorities', async () => {
     const { lines } = await agent.call('logTail', { nodeId, lines: 50 });
     expect(lines.some((line) => line.includes('leads under ballot'))).toBe(true);
     expect(await host.root(`journalctl --unit ${unit.name} --priority info --output cat`)).toContain('leads under');
@@ -70,7 +70,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     );
   });
 
-  it('gives the journal in pages: back from its end, forth again, from a moment, and the newest of what came', async () => {
+  it('has a journal that can be paged backwards, forwards and from a given time', async () => {
     const page = (request: LogPageRequest) => agent.call('logPage', { nodeId, ...request });
     const last = await page({ from: { kind: 'end' }, take: 'before', lines: 4 });
     const earlier = await page({
@@ -91,7 +91,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     expect((await page({ from: moment, take: 'before', lines: 50 })).entries).not.toContainEqual(later);
   });
 
-  it('has a killed node started again', async () => {
+  it('restarts a killed node', async () => {
     const { killedPid } = await agent.call('kill', { nodeId });
     const again = await until(
       'the new process',
@@ -110,7 +110,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
   };
   const stateOf = async (pid: number) => (await host.root(`ps -o state= -p ${pid}`)).trim();
 
-  it('pauses a node for less than the watchdog waits, also when the SSH session is cut', async () => {
+  it('allows only pauses below the watchdog timeout, which end even if the agent is killed', async () => {
     const { pid, restarts } = await service();
     const refusal = await agent.refusal('injectFault', pauseOf(15_001));
     expect(refusal).toMatchObject({ kind: 'refused', message: expect.stringMatching(/watchdog/) });
@@ -124,7 +124,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     expect([await ofUnit('MainPID'), await ofUnit('NRestarts')]).toEqual([`${pid}`, `${restarts}`]);
   });
 
-  it('lets a paused node go on where the host ends all processes of a session with it', async () => {
+  it("resumes a paused node even if the host kills a session's processes at logout", async () => {
     await host.root(
       "mkdir -p /etc/systemd/logind.conf.d && printf '[Login]\\nKillUserProcesses=yes\\n' > /etc/systemd/logind.conf.d/kill.conf && systemctl restart systemd-logind",
     );
@@ -152,7 +152,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     await until('figures', () => agent.latest(nodeId)?.node, PATIENCE_MS);
   });
 
-  it('has a node back after a kill for a while, with the agent dead', async () => {
+  it('restarts the node when a kill fault expires, even if the agent is dead', async () => {
     const pid = await ofUnit('MainPID');
     await agent.call('injectFault', { nodeId, lease: { faultId: 'f-test0003', ttlMs: 2000, fault: { kind: 'kill' } } });
     agent.process.kill('SIGKILL');
@@ -162,7 +162,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     agent = await agentOf(node);
   });
 
-  it('ends a node that gives no sign of life, and starts it again', async () => {
+  it('restarts a node that stops notifying the watchdog', async () => {
     const dropIn = `/run/systemd/system/${unit.name}.d`;
     await host.root(
       `mkdir -p ${dropIn} && printf '[Service]\\nWatchdogSec=4\\n' > ${dropIn}/soon.conf && systemctl daemon-reload`,
@@ -206,7 +206,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     await host.root(`rm -r ${dropIn} /usr/local/bin/systemd-notify && systemctl daemon-reload`);
   });
 
-  it('leaves a node down that says that starting it again cannot help, and says why', async () => {
+  it('does not restart a node that exits with a bad configuration, and reports why', async () => {
     await host.root(`cp -p ${config} /root/good && sed -i 's/"formatVersion":1/"formatVersion":2/' ${config}`);
     // The agent reads the configuration too: what it says then is its own reason.
     await host.root(`systemctl restart ${unit.name} || true`);
@@ -218,7 +218,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     expect(await service()).toMatchObject({ state: 'failed', reason: expect.stringMatching(/badConfig.*cannot help/) });
   });
 
-  it('says that a folder is missing, and starts when it is there', async () => {
+  it('reports a missing data directory, and starts the node once it is back', async () => {
     await host.root(`systemctl stop ${unit.name}; mv ${dataDir} ${dataDir}.away`);
     const refusal = await agent.refusal('start', { nodeId });
     expect(refusal).toMatchObject({ kind: 'failed', message: expect.stringMatching(/data disk/) });
@@ -226,7 +226,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     expect(await agent.call('start', { nodeId })).toMatchObject({ state: 'running' });
   });
 
-  it('says which port is taken, again and again', async () => {
+  it('reports a port that is in use, and retries until it is free', async () => {
     await agent.call('stop', { nodeId });
     await host.root(
       `systemd-run --unit squatter perl -MIO::Socket::INET -e 'IO::Socket::INET->new(LocalAddr => "${host.address}", LocalPort => 2380, Listen => 1)->accept'`,
@@ -245,7 +245,7 @@ describe.skipIf(obstacle !== null)(`the place 'system' (skipped: ${obstacle})`, 
     await until('the node', async () => (await service()).state === 'running', PATIENCE_MS);
   });
 
-  it('runs again after a power cut, without anybody', async () => {
+  it('starts the node automatically after a power cut', async () => {
     await agent.call('start', { nodeId });
     agent.end();
     await host.cut();

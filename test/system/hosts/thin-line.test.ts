@@ -1,4 +1,4 @@
-/** An upload and other commands on one connection, over a line whose router holds many seconds of data. */
+/** An upload and other commands share one connection, on a link whose router buffers many seconds of data. */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,7 +14,7 @@ import { nobody } from '../../fixtures/ssh/places.ts';
 
 const obstacle = labObstacle();
 
-describe.skipIf(obstacle !== null)(`a line of 600 kbit/s (skipped: ${obstacle})`, () => {
+describe.skipIf(obstacle !== null)(`an SSH connection over a 600 kbit/s link (skipped: ${obstacle})`, () => {
   let lab: Lab;
   beforeAll(async () => {
     lab = await startLab({ hosts: [{ kind: 'light' }] });
@@ -23,7 +23,7 @@ describe.skipIf(obstacle !== null)(`a line of 600 kbit/s (skipped: ${obstacle})`
   afterAll(() => lab.down());
 
   it.each(['builtin', 'openssh'])(
-    'carries a command beside an upload, which counts what has arrived (%s)',
+    'runs a command during an upload, whose progress counts only delivered bytes (%s)',
     async (name) => {
       const { address, sshPort: port, keyPath } = lab.host(1);
       const auth = { kind: 'key', path: keyPath } as const;

@@ -79,7 +79,7 @@ describe.skipIf(obstacle !== null)(`a second console (skipped: ${obstacle})`, { 
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('shows a replacement, a silence, a setting and a stop of the first, with their authors', async () => {
+  it("shows the first console's node replacement, silence, setting and stop, with their authors", async () => {
     const place = { hostId: await hostAt(ann, 'a4'), dataFolder: null, peerPort: null, clientPort: null };
     const change = { kind: 'replace', ...(await nodeAtAnn('orders', 'a3')), ...place } as const;
     await done(
@@ -117,11 +117,11 @@ describe.skipIf(obstacle !== null)(`a second console (skipped: ${obstacle})`, { 
     );
   });
 
-  it('refuses to reboot the host to which the first has moved a node', async () => {
+  it('refuses a reboot that would lose the quorum because the first console has moved a node there', async () => {
     expect(await refusedReboot()).toMatch(/orders.*quorum/);
   });
 
-  it('refuses to reboot it for a cluster that it has not adopted', async () => {
+  it('refuses a reboot that would lose the quorum of a cluster that it has not adopted', async () => {
     await done(runChange(ann, { kind: 'nodeStart', ...(await nodeAtAnn('orders', 'a1')) }));
     await done(runChange(ann, { kind: 'nodeStop', ...(await nodeAtAnn('shop', 'a3')) }, accepting(INTERRUPTION)));
     await snapshotWhere(bob, ({ clusters: [one] }) => one?.health.level === 'ok');

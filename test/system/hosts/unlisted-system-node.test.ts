@@ -1,4 +1,4 @@
-/** A console that has adopted nothing finds a node in the system place, with and without root. */
+/** A console that has adopted nothing finds a node installed in system mode, with and without root. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -11,7 +11,7 @@ import { labObstacle } from '../../lab/obstacle.ts';
 const obstacle = labObstacle();
 
 it.skipIf(obstacle !== null)(
-  `keeps its host from maintenance (skipped: ${obstacle})`,
+  `a host is refused maintenance if it runs a system-mode node of an unadopted cluster (skipped: ${obstacle})`,
   { timeout: 900_000 },
   async () => {
     const dirs = [makeStateDir(), makeStateDir()] as const;

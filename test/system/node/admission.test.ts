@@ -1,4 +1,4 @@
-/** Whom the client port admits, and under which name. */
+/** Which certificates the client port accepts, and which user name it reads from them. */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
@@ -65,7 +65,7 @@ async function portFor(clientCa: string) {
   return { connect, refusals, removeMembers, revoke: (serial: string) => texts.replace(textsWith(serial)) };
 }
 
-it("takes the last common name, which must not be the console's", async () => {
+it("the client port uses a certificate's last common name, and refuses the console's name", async () => {
   const { connect } = await portFor('staff');
   expect([await connect('eve'), await connect('ann')]).toEqual([null, 'ann']);
 });
@@ -74,7 +74,7 @@ it.each([
   ['/CN=Müller, Ann \\\\41', 'Müller, Ann \\41'],
   ['/O=a+CN=ann', 'ann'],
   ['/CN=ann/O=a \\+ CN=root\nCN=root', 'ann'],
-])('reads the common name of %j', async (subject, name) => {
+])('the client port reads the right common name from the subject %j', async (subject, name) => {
   company.make('odd', { by: 'staff', subject, extensions: AS_CLIENT });
   expect(await (await portFor('staff')).connect('odd')).toBe(name);
 });
@@ -84,7 +84,7 @@ it.each([
   ['root', '3', ['ann', 'staff', 'policy']],
   ['root', '2', ['ann', 'sibling', 'policy', 'staff']],
   ['root', '1', ['ann', 'staff', 'policy']],
-])('under %s, shuts out the clients below the authority number %s', async (clientCa, serial, chain) => {
+])('with the client CA %s, revoking the CA serial %s refuses the clients below it', async (clientCa, serial, chain) => {
   const { connect, refusals, revoke } = await portFor(clientCa);
   revoke('4');
   expect([await connect(...chain), await connect(...chain)]).toEqual(['ann', 'ann']);
@@ -96,7 +96,7 @@ it.each([
 it.each([
   ['/CN=n-aaaaaaaa', 'DNS:db1'],
   ['/CN=db1', 'URI:synod:n-aaaaaaaa'],
-])('admits the certificate %s of a node only while it is a member', async (subject, name) => {
+])('the client port admits the node certificate %s only while the node is a member', async (subject, name) => {
   company.make('node', { by: 'own', subject, extensions: [...AS_CLIENT, `subjectAltName=${name}`] });
   const { connect, refusals, removeMembers } = await portFor('staff');
   expect(await connect('node')).toBe(subject.slice('/CN='.length));

@@ -14,7 +14,7 @@ import { createTestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 
 test.skipIf(!hasReceivers)(
-  'the loss of two of three nodes is reported, and so is their return',
+  'a surviving node sends an alert when two of three nodes are lost, and resolves it on their return',
   { timeout: 120_000 },
   async () => {
     const cluster = await createTestCluster(3);

@@ -60,14 +60,14 @@ function statusOf(path: string, isGrpc: boolean): Promise<unknown> {
   }).finally(() => session.destroy());
 }
 
-test('while authentication is off, a connection without a certificate gets nothing', async () => {
+test('with optional certificates and authentication off, a connection without one is closed', async () => {
   expect([await statusOf('/version', false), await statusOf('/etcdserverpb.KV/Range', true)]).toEqual([
     'closed',
     'closed',
   ]);
 });
 
-test('authentication cannot be disabled through the API', async () => {
+test('with optional client certificates, authentication cannot be disabled through the API', async () => {
   const first = await clientOf(cluster, node);
   await until('all members known', () => first.must('auth/role/add', { name: `r${Date.now()}` }), WAIT_MS);
   await enableAuth(first);
@@ -76,7 +76,7 @@ test('authentication cannot be disabled through the API', async () => {
 });
 
 test.for([undefined, '999999.1.cm9vdA.forged'])(
-  'with the token %s, only the first calls of a library pass',
+  "a client with no certificate and the token %s can make only a library's start-up calls",
   async (token) => {
     const client = anonymous();
     const passed = new Set<string>();
@@ -90,7 +90,7 @@ test.for([undefined, '999999.1.cm9vdA.forged'])(
   },
 );
 
-test("no other method of the node's own list answers, and the metrics are withheld", async () => {
+test('an anonymous client gets only the member list, status, health and version, and no metrics', async () => {
   const port = new SingleMachinePort();
   await createClientServer(port, null).close(0);
   const paths = [...port.meter.methods.keys()].filter((path) => path.startsWith('/'));
@@ -142,7 +142,7 @@ test('etcdctl needs only the CA file and a password, also after the leader is ki
   expect(await until('a put', () => etcdctl('put', 'a/2', 'x'), WAIT_MS)).toBe('OK');
 });
 
-test('wrong passwords are slowed, but not the clients that are logged in or have a certificate', async () => {
+test('password guessing is throttled without slowing clients that have a token or a certificate', async () => {
   const [client, known] = [anonymous(), await clientOf(cluster, node)];
   const token = await client.login('alice', 'secret of alice');
   let guesses = 0;

@@ -1,4 +1,4 @@
-/** What a node gives for a backup, and what it begins with when it is restored from one: cut, missing and wrong ones are refused. */
+/** Streaming a backup from a node, and starting a node from one. Truncated, missing and wrong snapshots are refused. */
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -71,7 +71,7 @@ async function seeded(seed: { slot: number; sha256: string }, content: Uint8Arra
   return { cluster, node, path };
 }
 
-test('a node that dies in the middle leaves no file, and says so', { timeout: 60_000 }, async () => {
+test('a backup fails and leaves no file if the node is killed during the transfer', { timeout: 60_000 }, async () => {
   const { cluster, node, client, path, backup } = await loaded(300);
   const failure = backup(() => node.signal('SIGKILL'));
   await expect(failure).rejects.toMatchObject({ failure: { kind: 'backupFailed' } });
@@ -80,7 +80,9 @@ test('a node that dies in the middle leaves no file, and says so', { timeout: 60
   expect(readdirSync(cluster.root).filter((name) => name.includes('backup'))).toEqual([]);
 });
 
-test('a new cluster begins with the snapshot of a backup, and with no other', { timeout: 90_000 }, async () => {
+test("a restored node starts from its backup's snapshot, and refuses a missing or different one", {
+  timeout: 90_000,
+}, async () => {
   const { node: from, client, path, backup } = await loaded(5);
   await client.deleteRange({ key: Buffer.from('k/3') });
   const manifest = await backup();
@@ -125,7 +127,9 @@ test('a new cluster begins with the snapshot of a backup, and with no other', { 
   restored.close();
 });
 
-test('a node that has less than its cluster began with stays down', { timeout: 60_000 }, async () => {
+test('a node refuses to start if its data is older than the snapshot that seeded its cluster', {
+  timeout: 60_000,
+}, async () => {
   const { node, client } = await loaded(1);
   client.close();
   await node.kill();

@@ -1,4 +1,4 @@
-/** What a real process keeps in memory for clients that ask for much and read nothing. */
+/** A node's memory stays bounded when clients request large responses and do not read them. */
 import { readFileSync } from 'node:fs';
 import http2 from 'node:http2';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -54,7 +54,7 @@ function peakMiB(): number {
   return Number(/VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${node.pid}/status`, 'utf8'))?.[1]) / 1024;
 }
 
-test('80 answers of 20 MB that nobody reads are not made, and the node goes on', async () => {
+test('a node stays within its memory limit when clients request 80 responses of 20 MB and read none', async () => {
   const writer = open();
   for (let number = 0; number < KEYS; number++)
     await begin(

@@ -72,7 +72,7 @@ async function expectRefusal(code: number, ...texts: (string | RegExp)[]): Promi
   for (const text of texts) expect(node.log).toMatch(text);
 }
 
-test('a tail torn by a crash is dropped and everything acknowledged is there', async () => {
+test('a node drops a torn write at the end of its log, and keeps every acknowledged write', async () => {
   await writeAndKill(20);
   const path = segmentPath();
   const end = Math.ceil(usedBytes(path) / 8) * 8;
@@ -91,7 +91,7 @@ test('a tail torn by a crash is dropped and everything acknowledged is there', a
   await expectKeys(20);
 });
 
-test('a log that lost its end refuses the start and says what to do', async () => {
+test('a node whose log has lost synced records refuses to start, and advises replacing it', async () => {
   await writeAndKill(20);
   node.start();
   await node.ready();
@@ -107,7 +107,7 @@ test('a log that lost its end refuses the start and says what to do', async () =
   );
 });
 
-test('a log that is gone, a foreign folder and a lost superblock refuse the start', async () => {
+test("a node refuses to start with a missing log, another node's data or a lost superblock", async () => {
   await writeAndKill(3);
   const superblock = join(node.dir, 'data/superblock');
   const intact = readFileSync(superblock);
@@ -140,13 +140,13 @@ test('a log that is gone, a foreign folder and a lost superblock refuse the star
   await expectRefusal(nodeExitCodes.dataRefused, /has lost this node's Paxos promises: the log is gone/);
 });
 
-test('an emptied data folder of a node that has run refuses the start', async () => {
+test('a node that has run before refuses to start with an empty data directory', async () => {
   await writeAndKill(1);
   rmSync(join(node.dir, 'data'), { recursive: true });
   await expectRefusal(nodeExitCodes.dataRefused, /n-test0001 has run since .* it must not vote/, /replace the node/);
 });
 
-test('two processes on one data folder: the second is refused, the first goes on', async () => {
+test('a second process on the same data directory is refused, and the first keeps serving', async () => {
   node.start();
   await cluster.leader();
   const second = new (node.constructor as typeof TestNode)({
@@ -165,14 +165,14 @@ test('two processes on one data folder: the second is refused, the first goes on
   await node.ready();
 });
 
-test('a first start that was cut off is begun again', async () => {
+test('a node starts normally after its very first start was interrupted', async () => {
   mkdirSync(join(node.dir, 'data/log'), { recursive: true });
   writeFileSync(join(node.dir, 'data/log/0000000000000001.log'), Buffer.alloc(5000));
   node.start();
   await cluster.leader();
 });
 
-test('bad configurations say which file and which field', async () => {
+test('a node with an invalid configuration exits, and names the file and the field', async () => {
   node.editConfig((config) => Object.assign(config, { heartbeatMs: 'often' }));
   await expectRefusal(nodeExitCodes.badConfig, /config\.json is not a valid node configuration/, /heartbeatMs/);
   node.editConfig((config) => Object.assign(config, { heartbeatMs: 50 }));
@@ -181,7 +181,7 @@ test('bad configurations say which file and which field', async () => {
   expect(node.log).not.toContain('PRIVATE KEY');
 });
 
-test('keys and certificates that cannot be used are named', async () => {
+test('a node with an unusable key or certificate exits, and names the file', async () => {
   const at = (file: string) => join(node.dir, 'tls', file);
   const key = readFileSync(at('peer.key'));
   writeFileSync(at('peer.key'), 'not a key');
@@ -194,7 +194,7 @@ test('keys and certificates that cannot be used are named', async () => {
   await expectRefusal(nodeExitCodes.badConfig, /tls\.peerCert: .*peer\.pem is not a certificate in PEM format/);
 });
 
-test('what stands where the admin socket should be is not removed unless it is a socket', async () => {
+test("a node refuses to start instead of deleting a file or directory at the admin socket's path", async () => {
   await writeAndKill(1);
   for (const file of ['data/superblock', 'data/log']) {
     node.editConfig((config) => Object.assign(config, { adminSocket: file }));
@@ -208,7 +208,7 @@ test('what stands where the admin socket should be is not removed unless it is a
   await expectKeys(1);
 });
 
-test('whoever asks the admin socket without end and reads nothing is cut off', async () => {
+test('the admin socket disconnects a client that keeps sending requests and reads no responses', async () => {
   node.start();
   await cluster.leader();
   const socket = connect(join(node.dir, 'run/admin.sock')).pause();
@@ -224,14 +224,14 @@ test('whoever asks the admin socket without end and reads nothing is cut off', a
   expect((await node.sample()).role).toBe('leader');
 });
 
-test('a port in use is named', async () => {
+test('a node whose peer port is in use exits, and names the port', async () => {
   const taken = createServer();
   await new Promise<void>((resolve) => taken.listen(node.member.peerPort, '127.0.0.1', resolve));
   await expectRefusal(nodeExitCodes.portUnavailable, /the peer port 127\.0\.0\.1:\d+ is in use/);
   await new Promise((resolve) => taken.close(resolve));
 });
 
-test('the admin socket is the user’s own and answers nonsense with an error', async () => {
+test('the admin socket is private to its user, and answers malformed requests with an error', async () => {
   node.start();
   await node.ready();
   const path = join(node.dir, 'run/admin.sock');
@@ -248,7 +248,7 @@ test('the admin socket is the user’s own and answers nonsense with an error', 
   expect((await node.sample()).memberSlot).toBe(1);
 });
 
-test('a folder in the place of a file, or a file in that of a folder, refuses the start by its path', async () => {
+test('a node refuses to start, naming the path, if a data file is a directory or the reverse', async () => {
   await writeAndKill(1);
   const files = [
     'superblock',
@@ -277,7 +277,7 @@ test('a folder in the place of a file, or a file in that of a folder, refuses th
   await expectKeys(1);
 });
 
-test('files with names that no node gives are left alone, and a lock that is none is named', async () => {
+test('a node ignores foreign files in its data directory, but refuses a lock file that is not empty', async () => {
   await writeAndKill(1);
   const at = (file: string) => join(node.dir, 'data', file);
   const foreign = [
@@ -295,7 +295,7 @@ test('files with names that no node gives are left alone, and a lock that is non
   await expectRefusal(nodeExitCodes.dataRefused, /data\/lock is not the empty lock file/);
 });
 
-test('a socket and a link that leads nowhere refuse the start, and what a file system keeps in the folder does not', async () => {
+test('a node refuses a socket or broken link in its data directory, but accepts lost+found', async () => {
   await writeAndKill(1);
   const at = (file: string) => join(node.dir, 'data', file);
   const server = createServer().listen(at('disk-failed.tmp'));

@@ -26,7 +26,7 @@ const hello: HelloFrame = {
 test.each([
   [1000, 'up'],
   [1600, 'no answer'],
-])('with a round trip of %i ms: %s', async (roundTripMs, expected) => {
+])('a peer link with a round trip of %i ms has the result "%s"', async (roundTripMs, expected) => {
   const authority = await createCertificateAuthority('c-test0001', Date.now());
   const pair = await issueCertificate(authority, peerLeafRequest('n-peer0001', '127.0.0.1'), Date.now());
   const keys = { ca: authority.certificate, cert: pair.certificate, key: pair.key };

@@ -7,7 +7,9 @@ import { until } from '../../fixtures/until.ts';
 /** On a busy machine a hand-over may fail, and the next comes after 30 s, then after 2 min. */
 const WAIT_MS = 200_000;
 
-test('leadership goes to the site under load, and stays where an operator moves it', { timeout: 300_000 }, async () => {
+test('leadership moves to the preferred site under load, but stays where an operator moves it', {
+  timeout: 300_000,
+}, async () => {
   const cluster = await createTestCluster(3, { leaderSite: 'a' });
   onTestFinished(() => cluster.close());
   const [first, second, inSite] = [cluster.node(1), cluster.node(2), cluster.node(3)];

@@ -1,4 +1,4 @@
-/** A link says why it fails, if its peer answers at all. */
+/** A peer link reports why it fails. */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import tls from 'node:tls';
 import { afterEach, beforeAll, expect, test } from 'vitest';
@@ -80,7 +80,7 @@ async function flawAt(peerPort: number, flawOfData: string | null = null): Promi
   });
 }
 
-test('a refusal has its kind', async () => {
+test('a failed peer handshake is classified, such as a foreign CA, a wrong node or a date not yet valid', async () => {
   const signer = await createCertificateAuthority('c-other001', Date.now());
   expect({
     foreign: await flawAt(await peerWith(keysOf({ signer }))),
@@ -99,7 +99,7 @@ test('a refusal has its kind', async () => {
   });
 });
 
-test('a path that loses large packets is told from a peer that stands still', async () => {
+test('a network path that drops large packets is distinguished from a frozen peer', async () => {
   const port = await peerWith(keysOf());
   const narrow = createServer({ allowHalfOpen: true }, (near) => {
     const far = connect({ host, port, allowHalfOpen: true });

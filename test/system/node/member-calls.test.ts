@@ -14,7 +14,7 @@ let cluster: TestCluster;
 afterEach(() => cluster.close());
 
 test.skipIf(!hasEtcdctl)(
-  'add, update, promote and remove (skipped: no etcdctl where it is not installed)',
+  'etcdctl adds, updates, promotes and removes members at any node (skipped: no etcdctl where it is not installed)',
   { timeout: 240_000 },
   async () => {
     const calm = { electionTimeoutMs: 1500 };

@@ -1,4 +1,4 @@
-/** A node without memory for more keys refuses puts; whoever deletes and compacts, as it says, can go on. */
+/** A node that is short of memory refuses puts until keys are deleted and compacted. */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import {
   CompactionRequest,
@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-test('puts are refused before memory is gone, and taken again after all was deleted and compacted', async () => {
+test('a node refuses puts before it runs out of memory, and accepts them after a delete and compaction', async () => {
   const client = cluster.client(cluster.node(1));
   // Keys are what the heap holds, and two hundred megabytes of them more than it can.
   const longKey = (number: number) => `${number} `.padEnd(200_000, '.');

@@ -1,4 +1,4 @@
-/** A real node's metrics: as Prometheus' own checker wants them, and scraped by a real Prometheus server that history then comes from. */
+/** A real node's metrics, checked by promtool and scraped by a real Prometheus server. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -80,7 +80,7 @@ function scrape({ member }: TestNode): Promise<string> {
 const valueOf = (text: string, name: string) =>
   Number(new RegExp(`^${name}(?:\\{[^}]*\\})? (\\S+)$`, 'm').exec(text)?.[1]);
 
-test('tell the same as the node says elsewhere', async () => {
+test("a node's metrics agree with its status sample and with the calls that clients made", async () => {
   const leader = await cluster.leader();
   // Probes are no calls of clients.
   await until('probes of all ports', async () =>
@@ -109,7 +109,7 @@ test('tell the same as the node says elsewhere', async () => {
 });
 
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
-test.skipIf(!hasPromtool)('pass promtool, but for what etcd itself names so', async () => {
+test.skipIf(!hasPromtool)("a node's metrics pass promtool, except for the names that etcd also uses", async () => {
   const text = await scrape(cluster.nodes[0] as TestNode);
   const checked = spawnSync('promtool', ['check', 'metrics'], { input: text, encoding: 'utf8' });
   const complaints = checked.stderr.split('\n').filter((line) => line !== '' && !line.startsWith('etcd_'));
@@ -118,7 +118,7 @@ test.skipIf(!hasPromtool)('pass promtool, but for what etcd itself names so', as
 
 const hasPrometheus = spawnSync('prometheus', ['--version']).status === 0;
 describe.skipIf(!hasPrometheus)('a Prometheus server', () => {
-  test('scrapes them by the cluster’s certificates, finds what alerts and dashboards need, and history comes from it', async () => {
+  test('scrapes the nodes over TLS, has every series for alerts and dashboards, and supplies history', async () => {
     const [port] = await freePorts(1);
     const targets = cluster.nodes.map(({ member }) => `'${member.address}:${member.clientPort}'`).join(', ');
     const config = join(cluster.root, 'prometheus.yml');

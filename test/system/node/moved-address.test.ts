@@ -1,4 +1,6 @@
-/** Hosts get other addresses: a node that says where it is now is found there, and when all have moved their files say where. */
+/**
+ * Nodes get new addresses. A moved node announces its address, and if all move, their configuration files supply them.
+ */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { createTestCluster, type TestCluster, type TestNode } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
@@ -28,7 +30,7 @@ const expectReachedByAll = () =>
     return samples.every(({ peers }) => peers.every(({ connected }) => connected));
   });
 
-test('one that has moved is found by the others, which go on running', async () => {
+test('a node that changes its address is found by its peers without their restart', async () => {
   const third = cluster.node(3);
   await third.kill();
   const pids = cluster.nodes.slice(0, 2).map(({ pid }) => pid);
@@ -43,7 +45,7 @@ test('one that has moved is found by the others, which go on running', async () 
   client.close();
 });
 
-test('one that is told too early of a move finds the others where they still are', async () => {
+test("a node that is configured too early with its peers' new addresses still reaches the old ones", async () => {
   const first = cluster.node(1);
   await first.kill();
   tell(first, ['127.0.0.5', '127.0.0.5', '127.0.0.3']);
@@ -53,7 +55,7 @@ test('one that is told too early of a move finds the others where they still are
   await cluster.level();
 });
 
-test('when all have moved at once they find each other by their files', async () => {
+test('when all nodes change addresses at once, they find each other through their configuration files', async () => {
   await Promise.all(cluster.nodes.map((node) => node.kill()));
   for (const node of cluster.nodes) tell(node, ['127.0.0.4', '127.0.0.4', '127.0.0.4']);
   cluster.start();

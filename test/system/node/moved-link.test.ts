@@ -1,4 +1,4 @@
-/** The link to a peer that has moved is made again where it stood, not where the peer was before. */
+/** A link to a peer that has moved reconnects to the new address. */
 import { createServer, type Server } from 'node:net';
 import tls from 'node:tls';
 import { afterEach, expect, test } from 'vitest';
@@ -23,7 +23,7 @@ async function listening(server: Server): Promise<number> {
   return typeof address === 'object' && address !== null ? address.port : 0;
 }
 
-test('a dropped connection comes back at the present address', async () => {
+test('a dropped link to a moved peer reconnects to its current address, not its old one', async () => {
   const authority = await createCertificateAuthority('c-test0001', Date.now());
   const pair = await issueCertificate(authority, peerLeafRequest('n-peer0001', '127.0.0.1'), Date.now());
   const keys = { ca: authority.certificate, cert: pair.certificate, key: pair.key };

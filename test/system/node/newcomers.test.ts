@@ -1,4 +1,4 @@
-/** Connections to the peer port that say nothing: each would hold a file descriptor of the node. */
+/** Silent connections to the peer port must not use up the node's file descriptors. */
 import { connect } from 'node:net';
 import tls from 'node:tls';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -74,7 +74,7 @@ async function open(): Promise<{ port: number; ofPeer: PeerTls; refusals: string
   return { port, ofPeer: ofPeer as PeerTls, refusals };
 }
 
-test('of 300 silent connections 64 may wait, for a while; a peer comes in among them and stays', async () => {
+test('the peer port keeps at most 64 of 300 silent connections, for 4 s, and still admits a peer', async () => {
   const { port, ofPeer, refusals } = await open();
   const silent = Array.from({ length: 300 }, () =>
     connect(port, '127.0.0.1')

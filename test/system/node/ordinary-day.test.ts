@@ -17,7 +17,7 @@ const hasPrograms = hasEtcdctl && spawnSync('prometheus', ['--version']).status 
 const run = promisify(execFile);
 
 test.skipIf(!hasPrograms)(
-  'no alert is raised on an ordinary day, but one is for a client with the wrong CA',
+  'the Prometheus rules raise no alert in normal operation, but do for a client with the wrong CA',
   { timeout: 240_000 },
   async () => {
     const [cluster, other] = await Promise.all([createTestCluster(3), createTestCluster(1)]);

@@ -12,7 +12,7 @@ const READ_TIMEOUT_MS = 700;
 let cluster: TestCluster;
 afterEach(() => cluster.close());
 
-test('a leader whose followers are silent answers no read', async () => {
+test('a leader answers no linearizable read while its followers are suspended', async () => {
   cluster = await createTestCluster(3, { electionTimeoutMs: ELECTION_TIMEOUT_MS });
   const leader = await cluster.begin(20_000);
   const client = cluster.client(leader);

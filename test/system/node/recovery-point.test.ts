@@ -1,6 +1,6 @@
 /**
- * What the status promises can be restored without the hosts: by a new console, from a copy of the destination, and with the
- * current key alone. SYNOD_CRASH_SEED draws another order of events.
+ * The recovery point in the status can be restored without the hosts: by a new console, from a copy of the destination,
+ * and with only the current key. SYNOD_CRASH_SEED selects another order of events.
  */
 import { chmodSync, globSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { spawnSync } from 'node:child_process';
@@ -97,7 +97,7 @@ const events: Record<string, (site: BackupSite, random: Random) => Promise<unkno
 };
 
 it.skipIf(process.getuid?.() !== 0)(
-  `restores at least what the status promises (seed ${crashSeed})`,
+  `the backup destination restores at least the recovery point that the status reports (seed ${crashSeed})`,
   { timeout: 900_000 },
   async () => {
     const [site, random] = [await BackupSite.open(), new Random(crashSeed)];

@@ -1,4 +1,4 @@
-/** Who counts and who does not: learners, removed members, and quorums of other sizes, on real processes. */
+/** Learners, removed members and custom quorum sizes, on real processes. */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { ConfigurationChange } from '../../../cluster-node/shared/contract/cluster/configuration.ts';
@@ -51,7 +51,7 @@ const eventuallyPut = (through: TestNode, key: string) =>
 
 let learner: TestNode;
 
-test('a learner serves clients and counts for nothing', async () => {
+test('a learner serves clients, but does not count towards the quorum', async () => {
   const [peerPort = 0, clientPort = 0] = await freePorts(2);
   const address = { nodeId: 'n-test0004', name: 'node-4', address: '127.0.0.1', peerPort, clientPort };
   await change(cluster.nodes, { kind: 'addLearner', member: address });
@@ -101,7 +101,7 @@ test('a learner that lags is not made a voter, and the refusal says by how much'
   learner.signal('SIGCONT');
 });
 
-test('a dead voter is replaced, and when it comes back it learns that it was removed and disturbs nobody', async () => {
+test('a dead voter that was replaced learns of its removal when it returns, and starts no election', async () => {
   const leader = await cluster.leader();
   const dead = cluster.nodes.find((node) => node !== leader && node !== learner) as TestNode;
   await dead.kill();

@@ -1,4 +1,4 @@
-/** A disk that changes decided entries while their node runs, which a peer that was away needs. */
+/** The disk corrupts decided entries that a lagging peer needs, while their node runs. */
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { nodeExitCodes } from '../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { inspect, rot } from '../../fixtures/data-folder.ts';
@@ -15,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-test('ends the node with its own exit code, is repaired at the next start, and nothing is lost', async () => {
+test('a running node that reads a corrupt log entry exits, and repairs it at the next start without loss', async () => {
   const [first, second, away] = [cluster.node(1), cluster.node(2), cluster.node(3)];
   away.signal('SIGTERM');
   await away.exited();

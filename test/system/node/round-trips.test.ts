@@ -32,7 +32,7 @@ async function timed(act: () => Promise<unknown>): Promise<number> {
 test.for([
   { voters: 3, delays: { put: 2, txn: 2, read: 2, renewal: 2, lockAndUnlock: 4, event: 1 } },
   { voters: 5, delays: { put: 3, txn: 3, read: 2, renewal: 3, lockAndUnlock: 6, event: 2 } },
-])('a follower among $voters voters needs the least number of one-way delays', async ({ voters, delays }) => {
+])('a follower of $voters voters serves requests in the minimum of message delays', async ({ voters, delays }) => {
   cluster = await createTestCluster(voters, { electionTimeoutMs: 3000 });
   const leader = await cluster.begin(30_000);
   for (const node of cluster.nodes) await delayLinksFrom(cluster, node, ONE_WAY_MS);

@@ -1,4 +1,4 @@
-/** The shipped alerts, evaluated by promtool over made-up series: each fires on its bad day, and no other does. */
+/** promtool evaluates the shipped alert rules over synthetic series. Each failure fires exactly its own alerts. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -91,7 +91,7 @@ function expectToPass(seconds: number, cases: readonly object[], evaluation = `$
   expect(status, stdout + stderr).toBe(0);
 }
 
-describe.skipIf(!hasPromtool).each([15, 60])('with a scrape every %i s', (seconds) => {
+describe.skipIf(!hasPromtool).each([15, 60])('the Prometheus alert rules, with a scrape every %i s', (seconds) => {
   const samples = (forSeconds: number, valueAt: (second: number) => number) =>
     Array.from({ length: forSeconds / seconds }, (_, at) => valueAt(at * seconds));
   const seriesOf = (name: string, node: number, values: readonly (number | string)[]) => ({
@@ -99,7 +99,7 @@ describe.skipIf(!hasPromtool).each([15, 60])('with a scrape every %i s', (second
     values: between(values),
   });
 
-  test('each bad day fires its alerts, and a good day none', () => {
+  test('fire exactly the expected alerts for each failure, and none for a healthy cluster', () => {
     const cases = days.map(([change, nodes, firing]) => ({
       input_series: [1, 2].flatMap((node) =>
         Object.entries({ ...healthy, ...(node <= nodes && change) }).map(([name, [start, step]]) =>
@@ -116,7 +116,7 @@ describe.skipIf(!hasPromtool).each([15, 60])('with a scrape every %i s', (second
     expect(new Set(days.flatMap(([, , firing]) => firing))).toEqual(new Set(all(/alert: (\w+)/g)));
   });
 
-  test('a single refused put wakes nobody', () => {
+  test('fire no alert for a single refused put', () => {
     const input_series = [
       seriesOf(
         calls('noSpace'),
@@ -128,7 +128,7 @@ describe.skipIf(!hasPromtool).each([15, 60])('with a scrape every %i s', (second
     expectToPass(seconds, [{ input_series, promql_expr_test }]);
   });
 
-  test('the alerts last through an outage of three days, and end when the target is removed', () => {
+  test('keep firing through a three-day outage, and stop when the target is removed', () => {
     const input_series = [
       seriesOf('synod_node_info{', 1, [1, 'stale']),
       seriesOf('up{', 1, [...samples(3 * DAY, (second) => Number(second === 0)), 'stale']),
@@ -139,7 +139,7 @@ describe.skipIf(!hasPromtool).each([15, 60])('with a scrape every %i s', (second
   });
 });
 
-test('the rules name runbooks that exist, and count the outcomes that a node counts as failures', () => {
+test('the alert rules name existing runbooks, and count the same outcomes as failures as a node does', () => {
   expect(runbookSchema.options).toEqual(expect.arrayContaining(all(/runbook: ([\w-]+)/g)));
   const others = callOutcomeNames.filter((name) => countFailedCalls({ [name]: 1 }) === 0).join('|');
   expect(new Set(all(/outcome!~"([^"]+)"/g))).toEqual(new Set([others]));

@@ -35,7 +35,7 @@ function tested(node: TestNode, testId: string) {
   });
 }
 
-test.skipIf(!hasAge)('a backup is encrypted, on two hosts and in the store', { timeout: 120_000 }, async () => {
+test.skipIf(!hasAge)('a backup is encrypted, on two hosts and at the destination', { timeout: 120_000 }, async () => {
   const keep = { hours: 0, days: 0, weeks: 0 };
   const backups = { keep, recipients: [recipient], store: { kind: 'folder' as const, path: at('store') } };
   for (const { dir } of cluster.nodes)

@@ -48,7 +48,7 @@ test('history is compacted on all nodes, also after the leader was killed', asyn
   for (const one of clients) one.close();
 });
 
-test('the quota refuses puts, shows where etcd shows it, and ends with a compaction', async () => {
+test('a node over its quota refuses puts and reports NOSPACE like etcd, until a compaction', async () => {
   const [port = 0] = await freePorts(1);
   const quotaBytes = 8 << 20;
   cluster = await createTestCluster(1, { quotaBytes, listenMetrics: { port } });

@@ -1,4 +1,4 @@
-/** Real nodes send their log to a folder, as in the place `system`: through the sender's socket, which this test serves. */
+/** Real nodes archive their log to a directory through the sender's socket, as in system mode. The test serves it. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ const CLUSTER = 'c-test0001';
 const SNAPSHOT_SLOTS = 1024;
 
 test.skipIf(!existsSync('/usr/bin/age'))(
-  'the encrypted log continues a first backup through an outage, snapshots and a kill of all nodes',
+  'the encrypted log archive has no gap after a destination outage, snapshots and a kill of all nodes',
   { timeout: 180_000 },
   async () => {
     const cluster = await createTestCluster(3, {

@@ -20,7 +20,7 @@ async function eventsOf(node: TestNode): Promise<string[]> {
   return events.filter(({ kind }) => kind === 'handingOver').map(({ text }) => text);
 }
 
-test('a leader whose disk is slow hands over, says why, and leadership stays where it went', async () => {
+test('a leader with a slow disk hands over leadership, says why, and does not get it back', async () => {
   cluster = await createTestCluster(3);
   const slowWhile = new Map(cluster.nodes.map((node) => [node, canBeSlow(node, SLOWER_BY_MS)]));
   await cluster.begin();

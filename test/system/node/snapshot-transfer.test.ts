@@ -1,4 +1,4 @@
-/** A snapshot file on its way between two nodes, over real TLS; the file itself is in memory here. */
+/** Transfers a snapshot between two nodes over real TLS. The snapshot file is held in memory. */
 import { createHash, randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -111,7 +111,7 @@ class MemorySink implements SnapshotSink {
   }
 }
 
-test('a snapshot arrives whole', async () => {
+test('a snapshot fetched from a peer arrives byte for byte', async () => {
   const bytes = randomBytes(5_000_001);
   const { fetch } = await open(bytes);
   const sink = new MemorySink();
@@ -120,7 +120,7 @@ test('a snapshot arrives whole', async () => {
   expect(Buffer.concat(sink.kept).equals(bytes)).toBe(true);
 });
 
-test('a transfer that is cut off goes on where it stopped', async () => {
+test('an interrupted snapshot transfer resumes where it stopped', async () => {
   const bytes = randomBytes(4_000_000);
   const cut: Socket[] = [];
   const { file, fetch } = await open(bytes, (socket) => cut.push(socket));
@@ -142,7 +142,7 @@ test('a transfer that is cut off goes on where it stopped', async () => {
   expect(Buffer.concat(sink.kept).equals(bytes)).toBe(true);
 });
 
-test('what is kept of another snapshot is not mixed in', async () => {
+test('a snapshot transfer discards the partial data of a different snapshot', async () => {
   const bytes = randomBytes(300_000);
   const { fetch } = await open(bytes);
   const sink = new MemorySink();
@@ -153,13 +153,13 @@ test('what is kept of another snapshot is not mixed in', async () => {
   expect(Buffer.concat(sink.kept).equals(bytes)).toBe(true);
 });
 
-test('a peer without a snapshot that is new enough says so', async () => {
+test('a fetch fails with the reason if the peer has no snapshot that is new enough', async () => {
   const { fetch } = await open(randomBytes(10));
   const failure = /no snapshot from node-1 \(127\.0\.0\.1:\d+\): the newest snapshot here is of slot 700/;
   await expect(fetch(new MemorySink(), 701)).rejects.toThrow(failure);
 });
 
-test('the one that was begun can be asked for, and is not confused with a newer one', async () => {
+test('a fetch with an upper slot limit gets that snapshot, and never a newer one', async () => {
   const { fetch } = await open(randomBytes(10));
   expect(await fetch(new MemorySink(), 700, 700)).toBe(700);
   await expect(fetch(new MemorySink(), 600, 600)).rejects.toThrow('no snapshot up to slot 600 is here');

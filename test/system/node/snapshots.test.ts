@@ -68,7 +68,7 @@ async function stop(node: TestNode): Promise<void> {
   expect(await node.exited()).toBe(nodeExitCodes.stopped);
 }
 
-test('a node for which no log reaches back gets a snapshot, though the transfer is cut, and disturbs nobody', async () => {
+test('a node behind the trimmed logs catches up by an interrupted snapshot transfer, with no election', async () => {
   const absent = cluster.node(3);
   const others = [cluster.node(1), cluster.node(2)];
   await absent.kill();
@@ -111,7 +111,7 @@ test('a node for which no log reaches back gets a snapshot, though the transfer 
   expect(await cluster.missingWrites(absent, acknowledged)).toEqual([]);
 });
 
-test('damage in a segment that the snapshot covers is found while the node serves, and the segment goes', async () => {
+test('a running node detects damage in a log segment that its snapshot covers, and deletes the segment', async () => {
   const node = cluster.node(1);
   const folder = join(node.dir, 'data/log');
   // Large values, so that a whole segment lies between the two snapshots.
@@ -131,7 +131,7 @@ test('damage in a segment that the snapshot covers is found while the node serve
   expect(await cluster.missingWrites(node, acknowledged)).toEqual([]);
 });
 
-test('a damaged snapshot: the older one and the log; both damaged: one from a peer', async () => {
+test("a node with a damaged snapshot uses its older one, or fetches a peer's if both are damaged", async () => {
   const node = cluster.node(3);
   const peers = [cluster.node(1), cluster.node(2)];
   await until('two snapshots', async () => {

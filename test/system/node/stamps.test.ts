@@ -39,7 +39,7 @@ async function lead(node: TestNode): Promise<void> {
   });
 }
 
-it('all nodes know who wrote and when, beside a leader whose clock is a day ahead, and after restarts', async () => {
+it("all nodes agree on each write's author and time, despite restarts and a leader's clock a day ahead", async () => {
   cluster = await createTestCluster(3, { recordChanges: true });
   const [wrong, second] = cluster.nodes as [TestNode, TestNode];
   wrong.nodeOptions = ['--import', 'data:text/javascript,const now=Date.now;Date.now=()=>now()+864e5'];
@@ -91,7 +91,7 @@ it('all nodes know who wrote and when, beside a leader whose clock is a day ahea
   expect((await stampsAt(wrong, 'k')).at(-1)?.atUnixMs).toBeLessThanOrEqual(Date.now());
 });
 
-it('recording begins in a cluster that already has data', async () => {
+it('enabling change recording on existing data stamps only later writes with author and time', async () => {
   const snapshotRule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
   cluster = await createTestCluster(3, { snapshotRule });
   const [first, , last] = cluster.nodes as [TestNode, TestNode, TestNode];

@@ -1,6 +1,6 @@
 /**
- * A node whose memory is damaged: the log is the same on all nodes, its state is not. The damage is in a bundle that flips one bit
- * of a stored value after everything about it was checked and hashed; all else is the product.
+ * A node's memory is corrupted: its log matches the others, but its state does not. A test build flips one bit of a
+ * stored value after it was checked and hashed. All other code is unchanged.
  */
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -30,7 +30,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-test('a node whose state is not the majority’s stops, and has built it again after a restart', async () => {
+test("a node whose state checksum differs from the majority's exits, and rebuilds its state on restart", async () => {
   const bad = cluster.node(3);
   const bundle = await buildNodeBundle(cluster.root, { name: 'sabotaged.cjs', sabotage: SABOTAGE });
   cluster.node(1).start();
@@ -75,7 +75,7 @@ test('a node whose state is not the majority’s stops, and has built it again a
   client.close();
 });
 
-test('a node set back to an older copy of its disk is not heard until it has the newest one again', async () => {
+test('peers refuse a node that runs on an older copy of its disk until the newest copy is back', async () => {
   const back = cluster.node(3);
   const [data, older, newest] = ['data', 'older', 'newest'].map((name) => join(back.dir, name)) as [
     string,
@@ -119,7 +119,7 @@ test('a node set back to an older copy of its disk is not heard until it has the
   for (const other of [1, 2]) await until(`node ${other} to take it back`, async () => !(await alarmed(other)));
 });
 
-test('a host set up anew with the old certificates does not vote again', async () => {
+test('a node with a wiped disk and its old certificates is not allowed to vote', async () => {
   const wiped = cluster.node(2);
   await wiped.kill();
   rmSync(join(wiped.dir, 'data'), { recursive: true });

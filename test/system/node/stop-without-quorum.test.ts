@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-test('requests wait for the next leader, unless they ask to be refused or their deadline comes', async () => {
+test('without a quorum, requests wait for a leader unless they require one or reach their deadline', async () => {
   const [alone, ...others] = cluster.nodes as [TestNode, ...TestNode[]];
   const [patient, impatient] = [cluster.client(alone), cluster.client(alone)];
   patient.headers = {};
@@ -33,7 +33,7 @@ test('requests wait for the next leader, unless they ask to be refused or their 
   for (const client of [patient, impatient]) client.close();
 });
 
-test('puts that wait for a quorum are answered before the node ends', async () => {
+test('a node that is stopped without a quorum answers its pending puts with a timeout before it exits', async () => {
   const leader = await cluster.leader();
   const client = cluster.client(leader);
   await client.put('a', 'first', 10_000);

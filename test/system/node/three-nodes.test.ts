@@ -85,7 +85,7 @@ test('a node asked to stop hands leadership over first', async () => {
   await expectNothingLost(writer);
 });
 
-test('leadership moves to the member asked for', async () => {
+test('a leadership transfer makes the requested member the leader, and loses no write', async () => {
   const target = others(await cluster.leader())[0] as TestNode;
   const writer = cluster.write(target, 'transfer');
   await until('first writes', () => writer.acknowledged.size > 20);
@@ -111,7 +111,7 @@ test('leadership moves to the member asked for', async () => {
   await expectNothingLost(writer);
 });
 
-test('a leader cut off steps down, the majority goes on, and the cut heals by itself', async () => {
+test('a partitioned leader steps down, the majority keeps writing, and the fault expires by itself', async () => {
   const leader = await cluster.leader();
   const majority = others(leader);
   const writer = cluster.write(majority[0] as TestNode, 'cut');
@@ -154,7 +154,7 @@ test('a leader cut off steps down, the majority goes on, and the cut heals by it
   expect(campaigns.filter((event) => !event.text.includes('transferred'))).toEqual([]);
 });
 
-test('a fault is healed before its time when asked, and healing it twice is no error', async () => {
+test('a fault can be healed before it expires, and healing it twice is not an error', async () => {
   const node = cluster.node(1);
   const links = [{ from: 1, to: 2 }];
   await node.admin('injectFault', { faultId: 'f-heal0001', fault: { kind: 'partition', links }, ttlMs: 60_000 });
@@ -164,7 +164,7 @@ test('a fault is healed before its time when asked, and healing it twice is no e
   await cluster.level();
 });
 
-test('all nodes killed at once come back with everything', async () => {
+test('no acknowledged write is lost when all nodes are killed at once', async () => {
   const writer = cluster.write(cluster.node(1), 'crash');
   await until('writes', () => writer.acknowledged.size > 100);
   await Promise.all(cluster.nodes.map((node) => node.kill()));

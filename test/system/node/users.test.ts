@@ -58,19 +58,22 @@ test('a token outlives the node that issued it, certificates name users, and no 
   expect(['$2b$10$', 'secret of', alice.token].map((text) => stored.includes(text))).toEqual([true, false, false]);
 });
 
-test.skipIf(!hasEtcdctl)('the steps of the manual (skipped: no etcdctl where it is not installed)', async () => {
-  cluster = await createTestCluster(1, calm);
-  const etcdctl = await etcdctlOf(cluster, await cluster.begin(WAIT_MS));
-  await etcdctl('user add root:sésame');
-  await etcdctl('role add app');
-  await etcdctl('role grant-permission app readwrite app/ --prefix');
-  await etcdctl('user add app:pw');
-  await etcdctl('user grant-role app app');
-  expect(await etcdctl('auth enable')).toBe('Authentication Enabled');
-  expect(await etcdctl('--user app:pw put app/x 1')).toBe('OK');
-  expect(await etcdctl('--user app:pw lock app/lock echo held')).toBe('held');
-  await expect(etcdctl('--user app:pw get other')).rejects.toThrow('permission denied');
-  await expect(etcdctl('get app/x')).rejects.toThrow('user name is empty');
-  expect(await etcdctl('--user root:sésame auth disable')).toBe('Authentication Disabled');
-  expect(await etcdctl('get app/x')).toBe('app/x\n1');
-});
+test.skipIf(!hasEtcdctl)(
+  'etcdctl sets up users, roles and authentication as the manual shows (skipped: no etcdctl where it is not installed)',
+  async () => {
+    cluster = await createTestCluster(1, calm);
+    const etcdctl = await etcdctlOf(cluster, await cluster.begin(WAIT_MS));
+    await etcdctl('user add root:sésame');
+    await etcdctl('role add app');
+    await etcdctl('role grant-permission app readwrite app/ --prefix');
+    await etcdctl('user add app:pw');
+    await etcdctl('user grant-role app app');
+    expect(await etcdctl('auth enable')).toBe('Authentication Enabled');
+    expect(await etcdctl('--user app:pw put app/x 1')).toBe('OK');
+    expect(await etcdctl('--user app:pw lock app/lock echo held')).toBe('held');
+    await expect(etcdctl('--user app:pw get other')).rejects.toThrow('permission denied');
+    await expect(etcdctl('get app/x')).rejects.toThrow('user name is empty');
+    expect(await etcdctl('--user root:sésame auth disable')).toBe('Authentication Disabled');
+    expect(await etcdctl('get app/x')).toBe('app/x\n1');
+  },
+);

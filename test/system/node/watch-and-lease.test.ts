@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-test('a watcher that changes the node misses nothing, and a lease outlives the leader but not its holder', async () => {
+test('after a leader is killed, a resumed watch misses no event and a lease lasts until renewals stop', async () => {
   const leader = await cluster.leader();
   const [first, second] = cluster.nodes.filter((node) => node !== leader) as [typeof leader, typeof leader];
   const [writing, other] = [cluster.client(first), cluster.client(second)];

@@ -1,4 +1,4 @@
-/** Sources that are unusual, but legal. etcdctl and etcd's own metrics judge the standby. */
+/** Standbys of unusual but valid etcd set-ups, checked with etcdctl and etcd's own metrics. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
@@ -84,7 +84,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('a standby', { timeout: 400_000 }, () => {
   });
 
   it.for(RELEASES)(
-    'follows etcd %s with short JWTs and high limits, and takes over',
+    'follows etcd %s with short-lived JWTs and high request limits, and can be promoted',
     async (release, { onTestFinished }) => {
       const name = `of-${release.replace('.', '-')}`;
       writeFileSync(join(site.dir, 'jwt.key'), 'secret');

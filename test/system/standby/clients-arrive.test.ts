@@ -1,4 +1,4 @@
-/** What clients need from a promotion: that it is quick, that their tokens work, and an alert if they never get there. */
+/** A promotion is quick, keeps the clients' tokens valid, and raises an alert if no client arrives. */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage } from 'node:http';
@@ -26,7 +26,7 @@ import {
 
 const AWAITS_CLIENTS = 'reports an outage unless a client arrives within 30 s';
 
-describe.runIf(hasEtcd && hasEtcdctl)('the clients of a promoted standby', { timeout: 400_000 }, () => {
+describe.runIf(hasEtcd && hasEtcdctl)('after a standby is promoted', { timeout: 400_000 }, () => {
   const site = new Site(['db1', 'db2', 'db4', 'db5', 'db6']);
   const { synod, filesOf } = serviceChecks(site);
   const alerts: string[] = [];
@@ -67,7 +67,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('the clients of a promoted standby', { tim
     await site.close();
   });
 
-  it('are missed with an alert if none arrives, although no console runs', async () => {
+  it('its nodes send an alert if no client arrives, even with no console running', async () => {
     const [source = ''] = await endpointsOf(site, 'orders');
     const etcdctl = await etcdctlOf(site, 'orders');
     const users = ['root', 'app', 'deleted', 'changed'];
@@ -94,20 +94,20 @@ describe.runIf(hasEtcd && hasEtcdctl)('the clients of a promoted standby', { tim
     await until('the incident', async () => /no client/.test(await synod('incident list --cluster orders-b')), WAIT_MS);
   });
 
-  it('keep their tokens at every node, unless the user was deleted or the password changed', async () => {
+  it('tokens work at every node, unless the user was deleted or the password changed', async () => {
     for (const node of await endpointsOf(site, 'orders-b')) {
       const statuses = await Promise.all(['app', 'deleted', 'changed'].map((user) => readWith(node, tokens[user])));
       expect(statuses).toEqual([200, 401, 401]);
     }
   });
 
-  it('end the outage and its alert when they arrive', async () => {
+  it('the first clients to arrive end the outage and resolve its alert', async () => {
     await awaitStatus(site, 'orders-b', /Ready for writes/);
     const isEnd = (body: string) => body.includes('SynodClientsNotServed') && body.includes('"resolved"');
     await until('the end of the alert', () => alerts.some(isEnd), WAIT_MS);
   });
 
-  it("keep the tokens of both clusters on the way back, even if the successor's site drops all packets", async () => {
+  it("a failback keeps the tokens of both clusters, even if the successor's site drops all packets", async () => {
     const endpoints = await endpointsOf(site, 'orders-b');
     const last = endpoints.at(-1) ?? '';
     const later = await logIn(last, 'app');
@@ -130,7 +130,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('the clients of a promoted standby', { tim
     expect(await Promise.all(used.map((token) => readWith(node, token)))).toEqual([200, 200, 401, 401]);
   });
 
-  it('are found at etcd even if they only read, and its users with a password are named in the preview', async () => {
+  it("it awaits the source etcd's read-only clients too, and the preview has named users with passwords", async () => {
     const { members, etcdctl } = await startSecureEtcd(site, '3.5');
     await using stack = new AsyncDisposableStack();
     for (const member of members) stack.defer(() => member.stop());

@@ -6,7 +6,7 @@ import { Site } from '../runbooks/site.ts';
 import { CURRENT, serviceChecks } from './service.ts';
 import { awaitStatus, WAIT_MS } from './source.ts';
 
-describe.runIf(hasEtcdctl)("a standby's service", { timeout: 400_000 }, () => {
+describe.runIf(hasEtcdctl)("a standby's copy of its source's settings and CAs", { timeout: 400_000 }, () => {
   const site = new Site(['db1', 'db4']);
   const { synod, serviceOf, filesOf, admits } = serviceChecks(site);
 
@@ -18,13 +18,13 @@ describe.runIf(hasEtcdctl)("a standby's service", { timeout: 400_000 }, () => {
 
   afterAll(() => site.close());
 
-  it('cannot differ from the start', async () => {
+  it('cannot be given different settings when the standby is created', async () => {
     await expect(synod('standby create orders-c --hosts db4 --of orders --max-txn-ops 512 --yes')).rejects.toThrow(
       /cannot\s+have\s+its\s+own/,
     );
   });
 
-  it('follows new settings, and both stages of a CA rotation, with the commands that change the source', async () => {
+  it("is updated by the commands that change the source's settings or rotate its CA", async () => {
     const said = await synod('cluster configure orders --max-txn-ops 256 --tls-san lb.example.org --apply --yes');
     expect(said).toContain('The standby orders-b has the settings of orders');
     expect(await serviceOf('orders-b')).toEqual(await serviceOf('orders'));
@@ -35,7 +35,7 @@ describe.runIf(hasEtcdctl)("a standby's service", { timeout: 400_000 }, () => {
     expect(await synod('cluster apply orders-b --yes')).toContain('Nothing to do');
   });
 
-  it('misses a CA rotation while its site is off, knows that afterwards, and gets the CA with its promotion', async () => {
+  it('is reported as out of date after a missed CA rotation, and updated by the promotion', async () => {
     const leaked = await filesOf('orders', 'leaked');
     await site.cutPower('db4');
     const said = await synod('cluster rotate-certificates orders --authority --finish --yes');
@@ -57,7 +57,7 @@ describe.runIf(hasEtcdctl)("a standby's service", { timeout: 400_000 }, () => {
     ]);
   });
 
-  it("follows the successor on the way back, including its CA and a revocation of the former source's client", async () => {
+  it('is taken from the successor at a failback, including its new CA and a revoked client', async () => {
     const before = await filesOf('orders-b', 'before');
     await synod('auth revoke --user app --cluster orders-b --yes');
     await synod('cluster rotate-certificates orders-b --authority --finish --yes');

@@ -5,7 +5,7 @@ import { hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';
 import { Site } from '../runbooks/site.ts';
 import { acceptsWrites, awaitStatus, etcdctlOf, FOLLOWS } from './source.ts';
 
-test('a standby follows a deletion that its source cannot send, and guards it after a restart', {
+test('a standby of an unmanaged cluster follows a deletion over 64 MiB, and later keeps it frozen', {
   timeout: 400_000,
 }, async (t) => {
   t.skip(!hasEtcdctl, 'needs etcdctl');

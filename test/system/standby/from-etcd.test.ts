@@ -113,7 +113,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('a standby of etcd', { timeout: 400_000 },
     expect(stored.filter((text) => text.includes(key))).toEqual([]);
   });
 
-  it('follows with no console, through failures on both sides', async () => {
+  it('keeps replicating without a console, through failures on both sides', async () => {
     const leader = /node-\d(?=.* leader)/.exec((await site.run('synod status orders')).stdout)?.[0];
     await site.succeeds(`synod node kill ${leader} --yes`);
     await site.closeConsole();
@@ -168,7 +168,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('a standby of etcd', { timeout: 400_000 },
     expect(await acceptsWrites(standby)).toBe(true);
   });
 
-  it('freezes etcd again if somebody thaws it, until it is destroyed', async () => {
+  it('freezes etcd again if its alarm is disarmed, until the promoted standby is destroyed', async () => {
     await source.etcdctl('alarm disarm');
     await until('the alarm', async () => (await source.etcdctl('alarm list')).includes('CORRUPT'), WAIT_MS);
     await follow('Before the first write');

@@ -5,7 +5,9 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, test } from 'vitest';
 import { Site } from '../runbooks/site.ts';
 
-test('a frozen cluster archives its last writes, and then writes nothing in clear', { timeout: 400_000 }, async (t) => {
+test('a frozen source archives its last writes, and nothing unencrypted once its successor encrypts', {
+  timeout: 400_000,
+}, async (t) => {
   const site = new Site(['db1', 'db4']);
   t.onTestFinished(() => site.close());
   await site.openPlain();

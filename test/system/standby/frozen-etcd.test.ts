@@ -22,7 +22,7 @@ import {
 
 const PASSWORD = 'root-password-of-etcd';
 
-describe.runIf(hasEtcd && hasEtcdctl)('the successor of an etcd', { timeout: 300_000 }, () => {
+describe.runIf(hasEtcd && hasEtcdctl)('a standby that was promoted in place of etcd', { timeout: 300_000 }, () => {
   const site = new Site(['db1']);
   const dataDir = mkdtempSync(join(tmpdir(), 'synod-frozen-etcd-'));
   const alerts: string[] = [];
@@ -77,7 +77,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('the successor of an etcd', { timeout: 300
     expect(await synod('status orders --exit-code')).toContain('Stop it once its clients have moved');
   });
 
-  it('counts the writes that etcd took while it was down, alerts, and copies exactly those by its advice', async () => {
+  it('alerts about writes that etcd accepted while unwatched, and the advised commands copy them', async () => {
     await synod('node stop node-1 --yes');
     await old('alarm disarm');
     // The first write makes room for the others.
@@ -108,7 +108,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('the successor of an etcd', { timeout: 300
     expect(keys).toEqual(['app/a', 'large/1', 'large/2', 'late/1', 'late/2']);
   });
 
-  it('keeps the count through a restart while etcd is stopped', async () => {
+  it("still reports etcd's unreplicated writes after a restart while etcd is down", async () => {
     await etcd.kill();
     await synod('node restart node-1 --yes');
     expect(await awaitStatus(site, 'orders', /orders \S+ Ready for writes/)).toContain(
@@ -123,7 +123,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('the successor of an etcd', { timeout: 300
     expect([await acceptsWrites(old), await old('alarm list')]).toEqual([true, '']);
   });
 
-  it('is healthy once it is detached, and has no password left', async () => {
+  it("is healthy once it is detached, and no longer stores etcd's password", async () => {
     expect(filesWithPassword()).toHaveLength(2);
     expect(await synod('standby detach orders')).toMatch(/no longer watches .* Only etcd can revoke the password/);
     expect(filesWithPassword()).toEqual([]);

@@ -69,7 +69,9 @@ function keepWriting(name: string, client: EtcdClient) {
   return written;
 }
 
-it('never lets both sides write, and leaves one that does', { timeout: 600_000 }, async ({ skip }) => {
+it('a promotion killed at any step never lets both sides accept writes, and leaves one that does', {
+  timeout: 600_000,
+}, async ({ skip }) => {
   skip(!hasEtcdctl, 'needs etcd 3.4 and etcdctl');
   const site = new Site(HOSTS);
   onTestFinished(() => site.close());

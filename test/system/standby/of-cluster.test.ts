@@ -56,7 +56,7 @@ describe.runIf(hasEtcdctl)('a standby of a cluster', { timeout: 400_000 }, () =>
     await site.close();
   });
 
-  it('takes over the definition, later revocations and every write', async () => {
+  it("takes over the source's settings, later revocations and every write when it is promoted", async () => {
     const [app, leaver] = [await filesOf('app'), await filesOf('leaver')];
     await synod('standby create orders-b --hosts db4 --of orders --yes');
     await awaitStatus(site, 'orders-b', FOLLOWS);
@@ -86,7 +86,7 @@ describe.runIf(hasEtcdctl)('a standby of a cluster', { timeout: 400_000 }, () =>
     expect(alerts).toEqual([]);
   });
 
-  it('becomes the source of its former source, and hands back', async () => {
+  it('can fail back after a promotion, by making the former source its standby', async () => {
     await (await etcdctlOf(site, 'orders-b'))('put app/c 3');
     expect(await synod('standby create orders --of orders-b --confirm orders')).toContain('set aside');
     await awaitStatus(site, 'orders', FOLLOWS);
@@ -104,7 +104,7 @@ describe.runIf(hasEtcdctl)('a standby of a cluster', { timeout: 400_000 }, () =>
     await synod('cluster destroy other --confirm other');
   });
 
-  it('stops and alerts when the source is restored, and starts again only when asked', async () => {
+  it('stops and alerts when the source is restored from a backup, and resumes only when asked', async () => {
     await synod('cluster backup orders --to old.backup');
     await synod('kv put app/d 4 --cluster orders');
     await synod('cluster restore old.backup --into orders --confirm orders');
@@ -115,7 +115,7 @@ describe.runIf(hasEtcdctl)('a standby of a cluster', { timeout: 400_000 }, () =>
     await awaitStatus(site, 'orders-b', FOLLOWS);
   });
 
-  it('survives the loss of the source by the runbook, and freezes it when it returns', async () => {
+  it('is promoted by the runbook when the source is lost, and freezes the source when it returns', async () => {
     const source = await etcdctlOf(site, 'orders');
     const lease = /lease (\w+)/.exec(await source('lease grant 900'))?.[1];
     const revision = Number(/"revision":(\d+)/.exec(await source(`put app/e 5 --lease ${lease} -w json`))?.[1]);

@@ -12,7 +12,7 @@ import { Site } from '../runbooks/site.ts';
 import { CURRENT, serviceChecks } from './service.ts';
 import { awaitStatus, WAIT_MS } from './source.ts';
 
-describe('a standby that no console has updated', { timeout: 400_000 }, () => {
+describe('a standby whose source was changed by another console', { timeout: 400_000 }, () => {
   const site = new Site(['db1', 'db2', 'db4']);
   const { synod, serviceOf, openColleague } = serviceChecks(site);
   const share = join(site.dir, 'share');
@@ -42,7 +42,7 @@ describe('a standby that no console has updated', { timeout: 400_000 }, () => {
     await site.close();
   });
 
-  it('has its source alert for it if it lacks the first receiver, and gets that with the apply of a file', async () => {
+  it('is reported by its source if it lacks an alert receiver, and gets it when its file is applied', async () => {
     await synod(`alert add orders --name chat --webhook http://127.0.0.1:${(hook.address() as AddressInfo).port}/hook`);
     await until(
       'the alert',
@@ -59,7 +59,7 @@ describe('a standby that no console has updated', { timeout: 400_000 }, () => {
     await site.useConsole(consoles.colleague);
   });
 
-  it('alerts, and writes nothing in clear once its source encrypts, not even when its node stops', async () => {
+  it('alerts, and writes no unencrypted backup once its source encrypts, even when its node stops', async () => {
     const said = await synod(
       `backup configure orders --encrypt-to ${await identityToRecipient(await generateX25519Identity())} --yes`,
     );

@@ -1,6 +1,6 @@
 /**
- * Members of a cluster come, go, replace a dead one and move to another folder while clients write, also by an engine that is killed on
- * the way: every acknowledged write is there afterwards. Other branches are in test/system/simulation/core/stories/members.ts.
+ * Members are added, removed, replaced and moved to another directory under write load, also when the engine is killed
+ * midway. No acknowledged write is lost. Other cases are in test/system/simulation/core/stories/members.ts.
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -32,7 +32,7 @@ const ports = { peerPort: 17_780, clientPort: 17_779 };
 const CLOCK_DOUBT_MS = 100;
 const anyPorts = { peerPort: null, clientPort: null, dataFolder: null };
 
-describe.skipIf(process.platform !== 'linux')('the members of a cluster', { timeout: 600_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('membership changes', { timeout: 600_000 }, () => {
   const consoles = new Consoles();
   let resources: EngineResources;
   let at: Console;
@@ -93,7 +93,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     return gapMs;
   };
 
-  it('have a preview with the quorums, and are refused for a needless move, an unknown node or a wrong name', async () => {
+  it('preview the quorums, and refuse a needless move, an unknown node or a wrong confirmation', async () => {
     const preview = await previewOf(add(4));
     expect(preview).toMatchObject({ refusals: [], stopsWrites: false });
     expect(preview.quorums).toEqual([
@@ -110,7 +110,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     ).rejects.toMatchObject({ data: { kind: 'notConfirmed', nextStep: 'Type node-1 to confirm.' } });
   });
 
-  it('grow from three to four, and lose their leader', async () => {
+  it('add a fourth voter and then remove the leader, under write load', async () => {
     const gapMs = await underLoad(async () => {
       const operation = await done(add(4));
       expect(operation.outcome).toMatch(/node-4 on d-4 is now a voter\. orders has 4 voters, 4 of them working/);
@@ -137,7 +137,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     expect(await at.client.audit.list({ limit: 1 })).toMatchObject([{ kind: 'membersChange', why: 'a test' }]);
   });
 
-  it('give a node whose disk was lost a successor on the same host, as each message says', async () => {
+  it('replace a node that lost its disk on the same host, as the error messages advise', async () => {
     const { nodes } = await cluster();
     const lost = nodes.find((node) => node.condition === 'follower') ?? nodes[0];
     const nodeId = lost?.nodeId ?? '';
@@ -182,7 +182,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     await nothingToDo();
   });
 
-  it('move to another folder, and leave nothing in the old one', async () => {
+  it("move a node's data to another directory, and leave nothing in the old one", async () => {
     const { nodes, leader } = await cluster();
     const node = nodes.find(({ nodeId }) => nodeId === leader?.nodeId) ?? nodes[0];
     const number = at.hosts.findIndex((host) => host.hostId === node?.hostId) + 1;
@@ -222,7 +222,7 @@ describe.skipIf(process.platform !== 'linux')('the members of a cluster', { time
     await nothingToDo();
   });
 
-  it('are all taken down by the cluster, with nothing left on any host', async () => {
+  it('leave nothing on any host once the cluster is destroyed', async () => {
     const { state } = await ended(
       at.client,
       (await destroyCluster(at.client, { clusterId, name: 'orders' })).operationId,

@@ -1,4 +1,4 @@
-/** From nothing to a quorum and back to nothing, on real SSH hosts of this computer. */
+/** Creates and destroys a cluster on local SSH hosts. */
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -39,7 +39,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     await cleanUp(stateDir);
   });
 
-  it('is provisioned to a leader that a majority agrees on', async () => {
+  it('is provisioned, and becomes healthy with three working nodes', async () => {
     const { operationId } = await under.client.lab.createTrialCluster({ nodes: 3 });
     await expect(under.client.lab.createTrialCluster({ nodes: 3 })).rejects.toMatchObject({ data: { kind: 'busy' } });
     const operation = await succeeded(under.client, operationId);
@@ -54,7 +54,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     expect(fleet.hosts.map((host) => host.reachability.state)).toEqual(['reachable', 'reachable', 'reachable']);
   });
 
-  it('lets in etcd clients with the operator certificate, whose key nobody else can read', async () => {
+  it('admits etcd clients with the operator certificate, whose key only its owner can read', async () => {
     const { endpoints, tls } = await under.client.clusters.access({ clusterId });
     if (tls === null) throw new Error('clients need certificates');
     expect(statSync(tls.key).mode & 0o777).toBe(0o600);
@@ -72,7 +72,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     for (const client of clients) client.close();
   });
 
-  it('finds nothing to do the second time', async () => {
+  it('is unchanged by a second apply', async () => {
     const operation = await applied();
     const onHosts = operation.steps.filter(
       (step) => step.hostId !== null && !['Connect', 'Check host'].includes(step.step),
@@ -81,7 +81,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     expect([...new Set(onHosts.map((step) => step.state))]).toEqual(['unchanged']);
   });
 
-  it('outlives the engine, and the next engine finds it again', async () => {
+  it('keeps running when the engine closes, and is found by the next engine', async () => {
     // Provisioning ends with what clients see; a node's own next sample may still be on its way.
     const isSeen = (one: FleetSnapshot) => one.clusters[0]?.nodes.every((node) => node.sample !== null) === true;
     const before = await snapshotWhere(under.client, isSeen);
@@ -96,7 +96,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     expect(after.operations.length).toBeGreaterThanOrEqual(2);
   });
 
-  it('puts a damaged release right and starts that node again', async () => {
+  it('has a damaged node program repaired by an apply, which restarts only that node', async () => {
     const fleet = await under.client.fleet.get();
     const lab = await under.client.lab.status();
     const home = lab.hosts[0]?.home ?? '';
@@ -114,7 +114,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     expect(after.clusters[0]?.nodes[1]?.service?.pid).toBe(fleet.clusters[0]?.nodes[1]?.service?.pid);
   });
 
-  it('lists what a destroy has left on hosts that are down, and resumes it when they are back', async () => {
+  it('is partly destroyed while hosts are down, with the remains listed, and fully once they return', async () => {
     const { serverPid, state } = await labStatus(join(stateDir, 'lab'));
     if (serverPid === null || state === null) throw new Error('the lab runs');
     process.kill(serverPid);
@@ -136,7 +136,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     clusterId = (await succeeded(under.client, again.operationId)).clusterId ?? '';
   });
 
-  it('is destroyed only by its name, and leaves nothing, damaged configurations or not', async () => {
+  it('is destroyed only with its exact name, and leaves nothing even with damaged configurations', async () => {
     await expect(destroyCluster(under.client, { clusterId, name: 'dem' })).rejects.toMatchObject({
       code: 'FAILED',
       data: { kind: 'notConfirmed', nextStep: expect.stringContaining('demo') },

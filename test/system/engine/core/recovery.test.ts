@@ -1,7 +1,8 @@
 /**
- * A cluster of the previous release loses two hosts of three. It is recovered, with interruptions, and its former members
- * come back. Later it loses its majority again. The judge is a client that keeps its endpoints and files throughout.
- * Its other branches are in test/system/simulation/core/stories/recovery.ts.
+ * A cluster of the previous release loses two of three hosts. It is recovered, with interruptions, and its former
+ * members come back. Later it loses its majority again. One client, which keeps its endpoints and certificates, checks
+ * each step.
+ * Other cases are in test/system/simulation/core/stories/recovery.ts.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -42,7 +43,7 @@ import { trusted } from '../../../fixtures/engine/two-consoles.ts';
 
 const runs = process.platform === 'linux' && hasReleased();
 
-describe.skipIf(!runs)('a lost majority (skipped without Linux and the released commits)', { timeout: 240_000 }, () => {
+describe.skipIf(!runs)('a recovery (skipped without Linux and the released commits)', { timeout: 240_000 }, () => {
   const [stateDir, labDir] = [makeStateDir(), makeStateDir()];
   const addresses = new LabAddresses(labDir);
   const sshPorts = new Map<string, number>();
@@ -125,7 +126,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     await cleanUp(stateDir);
   });
 
-  it('is not what a console sees that has only lost SSH to two hosts', async () => {
+  it('is refused if the console has only lost SSH access to two hosts', async () => {
     addresses.close((host) => host !== 'host-1');
     const { refusals } = await previewChange(under.client, { kind: 'clusterRecover', clusterId });
     expect(refusals.join()).toMatch(/has a quorum|is not lost/);
@@ -135,7 +136,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     expect(failure?.message).toMatch(/has a quorum|is not lost/);
   });
 
-  it('is named by the status, and its account counts on the memory of a node whose log was deleted', async () => {
+  it('is advised by the status, and can use the memory of a running node whose log was deleted', async () => {
     for (const host of ['host-2', 'host-3']) await addresses.cutPower(host);
     const cluster = await clusterWhere(({ hasLostMajority }) => hasLostMajority === true);
     expect(recoveryHints(cluster, []).join()).toContain('cluster recover orders');
@@ -159,7 +160,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     expect(without.account?.entries[0]?.text).toContain(`revision ${revision},`);
   });
 
-  it('is recovered with every write, although the console is killed before and after the step that decides', async () => {
+  it('keeps every write, although the console is killed at the snapshot and start steps', async () => {
     const before = (await survivor.client.range({ key: Uint8Array.of(1), serializable: true })).header;
     await under.engine.close();
     for (const step of ['Build the snapshot', 'Start node'])
@@ -178,7 +179,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     expect(cluster.unfinished.join()).toMatch(/node-2 on host-2 is a former member that has not been reached/);
   });
 
-  it('stops former members for good when their hosts answer, if they reach no recovered node', async () => {
+  it('permanently stops returning former members that cannot reach a recovered node', async () => {
     const act = async (kind: 'nodeStop' | 'nodeStart') =>
       succeeded(
         under.client,
@@ -222,7 +223,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     expect(await survivor.client.get('beside')).toBeNull();
   });
 
-  it('takes a new node in place of a former member', async () => {
+  it('allows a former member to be replaced with a new node', async () => {
     const { nodeId, hostId } = clients.nodes[1] as DemoNode;
     const node = { hostId, dataFolder: null, peerPort: null, clientPort: null };
     const change = { kind: 'replace', clusterId, nodeId, ...node } as const;
@@ -237,7 +238,7 @@ describe.skipIf(!runs)('a lost majority (skipped without Linux and the released 
     expect(await until('node-4 answers', () => clients.nodes[1]?.client.get('after'))).not.toBeNull();
   });
 
-  it('is recovered from an expired node that cannot start, and a former member stands down by itself', async () => {
+  it('works from an expired node that cannot start, and a former member then exits by itself', async () => {
     const cluster = await clusterWhere(() => true);
     const [, lost] = cluster.nodes;
     const lease = await survivor.client.grantLease(3600);

@@ -1,7 +1,7 @@
 /**
- * A cluster that serves is restarted, upgraded, and refuses an upgrade that does not come up, while clients write: every
- * acknowledged write is there afterwards, and never is there a second without one.
- * Its other branches are in test/system/simulation/core/stories/rolling.ts.
+ * A cluster is restarted and upgraded under write load, and rolls back a version that fails to start. No acknowledged
+ * write is lost, and writes never pause for a second.
+ * Other cases are in test/system/simulation/core/stories/rolling.ts.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -40,7 +40,7 @@ function anotherVersion(resources: EngineResources, outDir: string, prologue: st
   return { ...resources, nodeBundlePath, nodeBundleVersion: version };
 }
 
-describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', { timeout: 600_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('a rolling change under write load', { timeout: 600_000 }, () => {
   const stateDir = makeStateDir();
   const dist = join(stateDir, 'dist');
   let resources: EngineResources;
@@ -78,7 +78,7 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
     return clusters[0]?.nodes.find((node) => node.condition === 'leader')?.hostId;
   };
 
-  it('names the fault that cuts a node off, and once that is healed restarts all, the leader last', async () => {
+  it('is refused while a fault isolates a node, and after healing restarts the leader last', async () => {
     const { clusters } = await under.client.fleet.get();
     const slots = clusters[0]?.nodes.map(({ memberSlot }) => memberSlot) ?? [];
     const isolated = clusters[0]?.nodes.find(({ condition }) => condition === 'follower')?.memberSlot ?? 0;
@@ -124,7 +124,7 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
     return ended(under.client, operationId);
   };
 
-  it('upgrades one node after the other, although the programs were deleted without which no host can be asked', async () => {
+  it('upgrades one node at a time, even if the installed programs were deleted from the hosts', async () => {
     const { hosts } = (await readLabState(labRootFor(stateDir))) ?? { hosts: [] };
     for (const { home } of hosts) rmSync(join(home, '.synod/releases'), { recursive: true });
     const operation = await asVersion(anotherVersion(resources, dist, '// another version'));
@@ -132,7 +132,7 @@ describe.skipIf(process.platform !== 'linux')('changing a cluster that serves', 
     expect(turnsOf(operation.steps)).toHaveLength(3);
   });
 
-  it('goes back from a version that does not come up, after the first node, and no node stays on it', async () => {
+  it('rolls all nodes back when the new version fails to start on the first one', async () => {
     const broken = "if (process.argv[2] === 'run') { console.error('this version is broken'); process.exit(1); }";
     const operation = await asVersion(anotherVersion(resources, dist, broken));
     expect(operation).toMatchObject({ state: 'failed' });

@@ -1,6 +1,6 @@
 /**
- * The system place on real hosts with systemd: by sudo without a password, by sudo that asks, as root, and refused. Put there, found to
- * be as planned, mended, and taken off until the hosts are what they were.
+ * The system installation mode on real hosts with systemd: with passwordless sudo, with a sudo password, as root, and
+ * without rights. A cluster is installed, compared with its plan, repaired, and removed without a trace.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ const seed = Number(process.env['SYNOD_KILL_SEED'] ?? 20_261_125);
 const CAPTURE = `find /etc /opt /srv /usr /var/lib /root /home -xdev ! -path '/etc/*-' ! -path '/etc/.pwd.lock' ! -path '/var/lib/systemd/*' \\
   -printf '%p %y %m %u:%g\\n' | sort; cat /etc/passwd /etc/group; systemctl list-unit-files --no-legend --plain | grep -v transient; nft list ruleset`;
 
-describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
+describe.skipIf(obstacle !== null)(`a system-mode installation (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
   const stateDir = makeStateDir();
   const users = ['ops', 'deploy', 'root'];
   let lab: Lab;
@@ -89,7 +89,7 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     rmSync(stateDir, { recursive: true, force: true });
   });
 
-  it('is refused to a login without rights, with what to do', async () => {
+  it('is refused for a user who cannot become root, and suggests the home mode', async () => {
     const plain = await addHost('plain', 1, 'plain');
     const refusals = async () =>
       (await previewChange(under.client, { kind: 'clusterCreate', ...request(), hostIds: [plain], dataFolders: {} }))
@@ -103,7 +103,7 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     await under.client.hosts.remove({ hostId: plain });
   });
 
-  it('asks for the password that sudo asks for, and refuses a wrong one', async () => {
+  it('prompts for the sudo password, and refuses a wrong one', async () => {
     const deploy = hostIds[1] ?? '';
     const refusals = async () => (await previewChange(under.client, { kind: 'clusterCreate', ...request() })).refusals;
     expect(await refusals()).toEqual([expect.stringMatching(/^On db2, sudo requires a password from deploy/)]);
@@ -145,7 +145,7 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     expect(JSON.stringify(entry)).not.toContain(PASSWORD);
   });
 
-  it('is found with its record by another console, by sudo, and taken over with the certificates of its nodes', async () => {
+  it('can be found and adopted by another console through sudo', async () => {
     const elsewhere = makeStateDir();
     const other = await startEngine(elsewhere, resources);
     const first = under;
@@ -169,7 +169,7 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     }
   });
 
-  it('says what changed where a plan is stale, mends what was changed by hand, and restarts only that node', async () => {
+  it('refuses a stale plan with the difference, repairs manual edits, and restarts only that node', async () => {
     const { client } = under;
     const clusterId = (await client.fleet.get()).clusters[0]?.clusterId ?? '';
     const pids = () => Promise.all(lab.hosts.map((host) => host.root("systemctl show -p MainPID 'synod-*'")));
@@ -192,7 +192,7 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     expect(now.map((pid, at) => pid === was[at])).toEqual([false, true, true]);
   });
 
-  it('has a timer that reads SMART for each node, and mends it without a restart', async () => {
+  it('has a SMART timer for each node, which an apply repairs without a restart', async () => {
     const { client } = under;
     const [host, hostId = ''] = [lab.host(1), hostIds[0]];
     const health = () => client.health.get({ hostId });
@@ -218,7 +218,7 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     expect(await host.root("systemctl is-active 'synod_drives-*.timer'")).toBe('active\n');
   });
 
-  it("names a host that has another one's node", async () => {
+  it('has a host check that reports a node directory copied from another host', async () => {
     const nodeId = (await lab.host(3).root('ls /etc/synod/nodes')).trim();
     await lab.host(1).root(`mkdir /etc/synod/nodes/${nodeId}`);
     const { items } = await under.client.hosts.check({ hostId: hostIds[0] ?? '' });
@@ -228,7 +228,7 @@ describe.skipIf(obstacle !== null)(`the system place (skipped: ${obstacle})`, { 
     );
   });
 
-  it('is taken off until the hosts are what they were, wherever the engine is killed, and put back likewise', async () => {
+  it('is removed without a trace and installed again, although the engine is killed at random', async () => {
     const random = new Random(seed);
     // The password lives in the engine that is killed.
     await lab.host(2).root("sed -i 's/^deploy .*/deploy ALL=(ALL) NOPASSWD: ALL/' /etc/sudoers.d/*");

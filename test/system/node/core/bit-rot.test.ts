@@ -1,4 +1,4 @@
-/** Disks that change bytes of the log while a node is down: said, repaired from whoever has an intact copy, and nothing is lost. */
+/** Log bytes are corrupted while a node is down. The damage is reported and repaired from a peer, with no data loss. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -60,7 +60,7 @@ function damage(node: TestNode, slots: { readonly value: readonly number[]; read
   expect(after.text).toContain(`verdict       faulty: would start with ${damaged.length} faulty slots to repair`);
 }
 
-test('two disks lose values in different slots, and in one slot both: all are repaired', async () => {
+test('damaged log entries on two nodes are all repaired from peers, even a slot that both have lost', async () => {
   const [whole, second, third] = [cluster.node(1), cluster.node(2), cluster.node(3)];
   for (const node of [third, second, whole]) await stop(node);
   damage(second, { value: [20, 21, 60], header: [70] });
@@ -111,7 +111,7 @@ test('two disks lose values in different slots, and in one slot both: all are re
   for (const node of [second, third]) expect(await cluster.missingWrites(node, acknowledged)).toEqual([]);
 });
 
-test('damage below a snapshot counts when the snapshot is gone: one comes from a peer', async () => {
+test("a node fetches a peer's snapshot if the snapshot that covered a damaged entry is gone", async () => {
   const [peer, node] = [cluster.node(1), cluster.node(2)];
   await write(2 * RULE.slotInterval);
   await until('two snapshots', async () => (await node.sample()).snapshotSlot >= 2 * RULE.slotInterval);
@@ -130,7 +130,7 @@ test('damage below a snapshot counts when the snapshot is gone: one comes from a
   expect(await cluster.missingWrites(node, new Map([...acknowledged].slice(0, 600)))).toEqual([]);
 });
 
-test('damage that may hide a promise keeps the node down, and inspect says why', async () => {
+test('a node refuses to start if log damage may hide a Paxos promise, and inspect says why', async () => {
   const node = cluster.node(3);
   await stop(node);
   const { report } = inspect(node);

@@ -122,7 +122,7 @@ async function roles(): Promise<{ leader: TestNode; follower: TestNode }> {
   return { leader, follower: cluster.nodes.find((node) => node !== leader) as TestNode };
 }
 
-it.for(['without a leader', 'at once'])('a node that is cut off drops the puts that it got %s', async (when) => {
+it.for(['without a leader', 'at once'])('a partitioned node drops abandoned puts that it got %s', async (when) => {
   const { leader, follower } = await roles();
   const self = follower.member.memberSlot;
   const others = [1, 2, 3].filter((member) => member !== self);
@@ -143,7 +143,7 @@ it.for(['without a leader', 'at once'])('a node that is cut off drops the puts t
   expect(await overwritten(follower, leader, trouble)).toEqual([]);
 });
 
-it('a node that was paused drops the puts whose clients left meanwhile', async () => {
+it('a paused node never applies puts whose clients gave up during the pause', async () => {
   const { leader, follower } = await roles();
   const trouble: Trouble = {
     begin: () => (follower.signal('SIGSTOP'), pause(50)),

@@ -32,7 +32,7 @@ function mountSmall(size: string, skip: (why: string) => never): string {
   return path;
 }
 
-test('a full disk stalls the log, loses nothing, and the log goes on when there is room', async ({ skip }) => {
+test('a full disk stalls the log without loss, and writes resume when space is freed', async ({ skip }) => {
   const small = mountSmall('40m', skip);
   const dataDir = join(small, 'data');
   const { storage, write, stalls } = await open(dataDir);
@@ -59,7 +59,7 @@ test('a full disk stalls the log, loses nothing, and the log goes on when there 
   await again.storage.close();
 });
 
-test('closing does not wait for a next segment that does not fit, and what fits is kept', async ({ skip }) => {
+test('closing the log on a full disk does not wait for the next segment, and keeps all writes', async ({ skip }) => {
   const dataDir = join(mountSmall('40m', skip), 'data');
   const { storage, write, stalls } = await open(dataDir);
   // From here on the third segment is being prepared, but no write waits for it yet.
@@ -71,7 +71,7 @@ test('closing does not wait for a next segment that does not fit, and what fits 
   await again.storage.close();
 });
 
-test('closing ends when the disk turns out to be full only then, and says so to who waits for it', async ({ skip }) => {
+test('closing the log completes if the disk fills meanwhile, and fails the pending operations', async ({ skip }) => {
   const dataDir = join(mountSmall('40m', skip), 'data');
   const { storage, write } = await open(dataDir);
   for (const value of values(1, 10)) await write(value);
@@ -86,7 +86,7 @@ test('closing ends when the disk turns out to be full only then, and says so to 
   await again.storage.close();
 });
 
-test('a full disk ends the attempt, gives the room back, and the next one succeeds', async ({ skip }) => {
+test('a snapshot that fills the disk fails and is deleted, and the next one succeeds', async ({ skip }) => {
   const small = mountSmall('4m', skip);
   const store = await openSnapshotStore({ dataDir: small, clusterId, reservedBytes: 0 });
   await writeAt(store, 1024);
@@ -99,9 +99,7 @@ test('a full disk ends the attempt, gives the room back, and the next one succee
   expect((await store.latest()).snapshot?.slot).toBe(4096);
 });
 
-test('what is fetched gives way to the log on a full disk, and is fetched again when there is room', async ({
-  skip,
-}) => {
+test('a partly fetched snapshot is deleted when the log needs the space, and fetched again later', async ({ skip }) => {
   const small = mountSmall('4m', skip);
   const store = await openSnapshotStore({ dataDir: small, clusterId, reservedBytes: 1_000_000 });
   const names = () => readdirSync(join(small, 'snapshots'));

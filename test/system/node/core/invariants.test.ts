@@ -1,4 +1,4 @@
-/** A real node with one planted bug, which begins to act when the process receives SIGUSR2. All else is the product. */
+/** A real node with one injected bug, which SIGUSR2 activates. All other code is unchanged. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
 import { parseFatalLogLine } from '../../../../cluster-node/programs/supervisor/fatal-line.ts';
@@ -50,7 +50,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-test.for(BUGS)('a node that $about stops, says why, and starts again with all writes', async (bug) => {
+test.for(BUGS)('a node that $about exits with the violated invariant, and restarts with all writes', async (bug) => {
   const leader = await cluster.leader();
   const node = cluster.node((leader.member.memberSlot % 3) + 1);
   const bundle = await buildNodeBundle(cluster.root, { name: `${BUGS.indexOf(bug)}.cjs`, sabotage: [SWITCH, bug] });

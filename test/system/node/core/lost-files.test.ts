@@ -43,7 +43,7 @@ test('three nodes whose logs are deleted at once under load lose no acknowledged
   for (const node of cluster.nodes) expect(await cluster.missingWrites(node, writer.acknowledged)).toEqual([]);
 });
 
-test('a single node outlives each way of losing files, and acknowledges nothing while it cannot mend it', async () => {
+test('a single node rewrites deleted data files, and acknowledges no write while it cannot', async () => {
   cluster = await createTestCluster(1);
   const node = await cluster.begin();
   const written = new Map<string, string>();
@@ -87,7 +87,7 @@ test('a single node outlives each way of losing files, and acknowledges nothing 
   expect(await cluster.missingWrites(node, written)).toEqual([]);
 });
 
-test('alarms for descriptors and for a snapshot end with their causes, in the same process', async () => {
+test('alarms for exhausted file descriptors and a failed snapshot clear without a restart', async () => {
   cluster = await createTestCluster(1, { snapshotRule: { slotInterval: 1024, minBytes: 1, maxSlots: 1024 } });
   // With a receiver, the node samples itself all the time. This one has no URL, so nothing is sent.
   const alerts = {

@@ -55,7 +55,7 @@ async function addLearner(name: string, nodeId: string): Promise<TestNode> {
   return node;
 }
 
-test('a fourth node joins, learns from a snapshot, is promoted, and replaces one of the first', async () => {
+test('a fourth node joins, catches up from a snapshot, is promoted, and replaces an original member', async () => {
   const filler = cluster.write(cluster.node(2), 'before', 32);
   // More than two snapshots, so that the log has been trimmed and the new node cannot have it from there.
   await until(
@@ -90,7 +90,7 @@ test('a fourth node joins, learns from a snapshot, is promoted, and replaces one
   for (const node of cluster.nodes) expect(await cluster.missingWrites(node, acknowledged)).toEqual([]);
 });
 
-test('what would be unsafe is refused with the reason, and nothing changes', async () => {
+test('unsafe membership changes are refused with the reason, and the configuration is unchanged', async () => {
   const leader = await cluster.leader();
   const before = (await leader.admin('configuration', {})).configuration;
   const refusals: [ConfigurationChange, RegExp][] = [

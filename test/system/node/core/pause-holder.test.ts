@@ -47,7 +47,7 @@ const hold = (pause: Partial<NodePauseRequest> = {}) => {
   return runPauseHolder(words.slice(1));
 };
 
-it('stops the process and lets it go on at the deadline', async () => {
+it('the pause holder suspends a process, and resumes it at the deadline', async () => {
   const holding = hold();
   await until('the stop', () => isProcessSuspended(node));
   expect(existsSync(join(nodeDir, nodeLayout.pause))).toBe(true);
@@ -57,30 +57,30 @@ it('stops the process and lets it go on at the deadline', async () => {
   expect(isSameProcessAlive(node)).toBe(true);
 });
 
-it('touches no other process that has got the pid meanwhile', async () => {
+it('the pause holder does not suspend another process that has reused the pid', async () => {
   const holding = hold({ node: { ...node, startTime: '1' } });
   expect(isProcessSuspended(node)).toBe(false);
   expect(await holding).toBe(1);
 });
 
-it('ends with the process that it holds', async () => {
+it('the pause holder exits when the suspended process is killed', async () => {
   const holding = hold({ untilUptimeMs: hostUptimeMs() + 60_000 });
   await until('the stop', () => isProcessSuspended(node));
   child.kill('SIGKILL');
   expect(await holding).toBe(0);
 });
 
-it('stops nothing where the pause cannot be noted', async () => {
+it('the pause holder suspends nothing if it cannot record the pause on disk', async () => {
   expect(await hold({ nodeDir: '/dev/null' })).toBe(PAUSE_NOT_SAVED_EXIT_CODE);
   expect(isProcessSuspended(node)).toBe(false);
 });
 
-it('refuses what is no pause', async () => {
+it('the pause holder exits with code 2 on invalid arguments', async () => {
   expect(await runPauseHolder(['--fault', 'f-aaaaaaaa', '--pid', '1', '--start', '1', '--until', '5'])).toBe(2);
   expect(findNodePause(node)).toBeNull();
 });
 
-it("takes no other user's process for the holder", async ({ skip }) => {
+it("another user's process with the same arguments is not mistaken for the pause holder", async ({ skip }) => {
   skip(process.getuid?.() !== 0, 'only root can start a process as another user');
   const words = pauseHolderArguments({ faultId: 'f-aaaaaaaa', node, untilUptimeMs: hostUptimeMs() + 60_000, nodeDir });
   const isFound = async (uid: number) => {

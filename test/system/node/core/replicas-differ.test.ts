@@ -73,7 +73,7 @@ async function diverge({ alices, bobs }: { alices: number; bobs: number }) {
   return nodes;
 }
 
-test('a node that is ahead, with a snapshot beyond the others, never answers, and stays out after a restart', async () => {
+test('a diverged node whose snapshot is ahead of the majority serves no read, even after a restart', async () => {
   cluster = await createTestCluster(3, { snapshotRule: { slotInterval: 1024, minBytes: 0, maxSlots: 1024 } });
   const [odd, ...others] = await diverge({ alices: 1030, bobs: 2 });
   odd.start();
@@ -94,7 +94,7 @@ test('a node that is ahead, with a snapshot beyond the others, never answers, an
   expect(await odd.sample()).toMatchObject({ appliedUpTo, votes: false });
 });
 
-test('one against one serves nobody, until the third takes a side', async () => {
+test('two nodes with different logs serve no client until the third node gives one a majority', async () => {
   cluster = await createTestCluster(3);
   const [odd, second, third] = await diverge({ alices: 3, bobs: 20 });
   third.signal('SIGTERM');
@@ -112,7 +112,7 @@ test('one against one serves nobody, until the third takes a side', async () => 
   expect([await alarmsOf(odd), await alarmsOf(second)]).toEqual([['logDiffers'], ['peerLogDiffers 1']]);
 });
 
-test('a disk that forgot is named, although its log has grown again since', async () => {
+test('a peer reports a node whose disk lost synced writes, even after its log has grown again', async () => {
   cluster = await createTestCluster(3);
   const [witness, forgetful, third] = await forgetAlice(1);
   for (const node of [forgetful, third]) node.start();

@@ -1,4 +1,4 @@
-/** During an upgrade nodes of the previous release and of this one are one cluster. */
+/** During an upgrade, nodes of the previous release and of this one form one cluster. */
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, it, vi } from 'vitest';
@@ -30,7 +30,7 @@ it.for(hasReleased() ? [] : ['skipped: the released version is not in this copy 
 );
 
 it.for(hasReleased() ? directions : [])(
-  'a $candidate candidate leads with a $acceptor acceptor, over a backlog of undecided writes',
+  'a $candidate candidate is elected by a $acceptor acceptor, and keeps a backlog of undecided writes',
   async ({ candidate, acceptor }) => {
     cluster = await createTestCluster(3, { electionTimeoutMs: 5000 });
     const bundles = { new: nodeBundle, released: releasedBundle(PREVIOUS_RELEASE) };
@@ -68,7 +68,7 @@ it.for(hasReleased() ? directions : [])(
   },
 );
 
-it.runIf(hasReleased())('each node leads while those of the previous release are replaced', async () => {
+it.runIf(hasReleased())('every node can lead during an upgrade from the previous release, with no loss', async () => {
   const mixed = await createTestCluster(3, { recordChanges: true });
   cluster = mixed;
   const released = releasedBundle(PREVIOUS_RELEASE);
