@@ -39,6 +39,8 @@ export class StandbyLeader {
   #stop: StandbyStop | null = null;
   #verifiedAtUnixMs: number | null = null;
   #usersAreDue = false;
+  /** A seed lacks the source's token signers, revocations and limits, so a standby is not verified before it has them. */
+  #hasMirrored = false;
   /** Counts the watches that have ended. A new leader does not know what happened before it. */
   #breaks = 1;
   #breaksWhenVerified = 0;
@@ -56,7 +58,7 @@ export class StandbyLeader {
     void this.#repeat('probe', follows, () => this.#probe());
     void this.#repeat(
       'compare',
-      () => follows() && this.#isComparisonDue(),
+      () => follows() && this.#hasMirrored && this.#isComparisonDue(),
       () => this.#compare(),
     );
     void this.#repeat(
@@ -183,6 +185,7 @@ export class StandbyLeader {
     await checkNotReplaced(this.#deps);
     await mirrorAccess(this.#deps, editor, { isThorough: this.#usersAreDue });
     this.#usersAreDue = false;
+    this.#hasMirrored = true;
     await mirrorCompaction(this.#deps, editor);
   }
 
