@@ -24,7 +24,7 @@ function consoleIn(folder: string, script: string) {
   };
 }
 
-describe.skipIf(!hasReleased())('the previous release (skipped: where this copy of the repository lacks it)', () => {
+describe.skipIf(!hasReleased())('an older console (skipped: where this copy of the repository lacks it)', () => {
   const place = mkdtempSync(join(tmpdir(), 'sy-prev-'));
   const today = consoleIn(join(place, 'a'), lightCommand);
   let previous: typeof today;
@@ -51,12 +51,12 @@ describe.skipIf(!hasReleased())('the previous release (skipped: where this copy 
     rmSync(place, { recursive: true });
   }, 60_000);
 
-  test('is followed by this one', { timeout: 120_000 }, async () => {
+  test('makes an alert change that the current console picks up', { timeout: 120_000 }, async () => {
     await previous('alert silence orders --for 20d');
     expect(await today('--json alert list orders')).toContain('untilUnixMs');
   });
 
-  test('follows an upgrade by this one, and does not undo it unasked', { timeout: 300_000 }, async () => {
+  test('sees an upgrade by the current one, and downgrades only if asked', { timeout: 300_000 }, async () => {
     await today('alert silence orders --end');
     await today('cluster apply orders --yes');
     expect(await previous('cluster apply orders --yes', { code: 64 })).toContain('--allow-downgrade');
@@ -73,7 +73,7 @@ describe.skipIf(!hasReleased())('the previous release (skipped: where this copy 
     expect(await today('kv get kept')).toContain('yes');
   });
 
-  test('destroys the cluster completely, and this one can forget it', { timeout: 300_000 }, async () => {
+  test('destroys the cluster, and the current one can then remove it', { timeout: 300_000 }, async () => {
     await previous('cluster destroy orders --confirm orders');
     expect(globSync(join(labRootFor(join(place, 'a/state')), 'host-*/.synod'))).toEqual([]);
     await today('cluster destroy orders --confirm orders');

@@ -12,7 +12,7 @@ test.runIf(hasReleased()).for([
   ['0.5.0', WITH_CLIENT_LIMIT],
   ['0.6.0', WITH_CLIENT_LIMIT],
   ['0.7.0', WITH_CLIENT_LIMIT],
-] as const)('reads all that %s has stored, and replaces its nodes together', { timeout: 300_000 }, ([version, extra]) =>
+] as const)('an upgrade from %s keeps all state, and replaces all nodes', { timeout: 300_000 }, ([version, extra]) =>
   upgradeFrom(version, extra),
 );
 

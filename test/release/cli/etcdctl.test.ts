@@ -79,7 +79,7 @@ describe.skipIf(!runs)('etcdctl against the demo', () => {
     expect(status.filter((one) => one.Status.leader === one.Status.header.member_id)).toHaveLength(1);
   }, 60_000);
 
-  it('locks, moves the leader, and finds all nodes equal', async () => {
+  it('takes a lock, moves the leader, and gets the same hashkv from all nodes', async () => {
     expect(await etcdctl(['lock', 'the-lock', 'echo', 'mine'])).toBe('mine\n');
     const members = (await etcdctl(['member', 'list'])).trim().split('\n');
     const idOf = (line: string | undefined) => (line ?? '').split(', ')[0] as string;

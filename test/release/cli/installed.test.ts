@@ -75,7 +75,7 @@ function expectWholeDemo(result: Record<string, unknown>): void {
   expect(breaksOfRecording([played])).toEqual({});
 }
 
-describe.runIf(obstacle === '')('installed with npm', () => {
+describe.runIf(obstacle === '')('Synod installed with npm', () => {
   let packed: string;
   let place: Installation;
   beforeAll(() => {
@@ -87,7 +87,7 @@ describe.runIf(obstacle === '')('installed with npm', () => {
     rmSync(packed, { recursive: true });
   });
 
-  it('from a package that was built here, and away again', async () => {
+  it('from a locally built package runs the demo, and uninstalls cleanly', async () => {
     const checkout = copyOfCheckout(join(packed, 'checkout'));
     const file = await place.npm(['pack', '--silent', '--pack-destination', packed], checkout);
     expect(readFileSync(join(checkout, 'package.json'), 'utf8')).toBe(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -111,7 +111,7 @@ describe.runIf(obstacle === '')('installed with npm', () => {
     expect(existsSync(join(place.home, 'npm/lib/node_modules/synod'))).toBe(false);
   }, 1_200_000);
 
-  it('from a git URL', async () => {
+  it('from a git URL runs a one-node cluster', async () => {
     const repository = join(packed, 'synod.git');
     const git = (...args: string[]) =>
       execFileSync('git', ['-c', 'user.name=test', '-c', 'user.email=test@localhost', ...args], {

@@ -12,7 +12,7 @@ import { KILLED, Synod } from '../../fixtures/released/synod.ts';
 const BEGUN = /Begin the generation.*number \d/;
 
 describe.skipIf(!hasReleased())(
-  'what the previous release left (skipped: without its commit)',
+  'a change interrupted in the previous release (skipped: without its commit)',
   { timeout: 300_000 },
   () => {
     const place = mkdtempSync(join(tmpdir(), 'sy-left-'));
@@ -63,29 +63,29 @@ describe.skipIf(!hasReleased())(
       rmSync(place, { recursive: true });
     }, 60_000);
 
-    test('a restore is finished', async () => {
+    test('can be finished if it is a restore', async () => {
       await run(today, restore('finished'));
       expect((await read('finished')).match(/saved|later/g)).toEqual(['saved']);
     });
 
-    test('a restore is abandoned', async () => {
+    test('can be abandoned if it is a restore', async () => {
       await run(today, 'cluster abandon abandoned --yes');
       expect(await read('abandoned')).toContain('later');
     });
 
-    test('a recovery is abandoned', async () => {
+    test('can be abandoned if it is a recovery', async () => {
       await run(today, 'cluster abandon recovering --yes');
       await run(today, 'node start node-2 --cluster recovering');
       await run(today, 'kv put later yes --cluster recovering');
       expect((await read('recovering')).match(/saved|later/g)).toEqual(['later', 'saved']);
     });
 
-    test('a half-abandoned recovery that had replaced a restore is finished', async () => {
+    test('can be finished if it is a half-abandoned recovery on top of a restore', async () => {
       await run(today, recover);
       expect(await read('stacked')).toContain('saved');
     });
 
-    test('the previous release can read the records afterwards', async () => {
+    test('leaves records that the previous release can still read', async () => {
       const source = join(released, 'electron/engine/changes/sharing/record/cluster-record.ts');
       const { clusterRecordSchema } = (await import(source)) as { clusterRecordSchema: ZodType };
       const records = onHosts('host-1/.synod/clusters/*.json').map((path): unknown =>

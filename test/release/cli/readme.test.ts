@@ -100,13 +100,13 @@ describe.runIf(isBuilt)("the manual's commands", () => {
     }
   }
 
-  it('of README and tutorial end as documented, each with its own engine', async () => {
+  it('in the README and tutorial exit as documented, each with its own engine', async () => {
     await follow(
       readme.flatMap((command) => (command.startsWith('synod cluster status') ? [command, ...tutorial] : [command])),
     );
   }, 600_000);
 
-  it('of the concepts end as documented, beside an open console', async () => {
+  it('in the concept pages exit as documented while a console is open', async () => {
     const [program, ...words] = asOrdinaryUser('synod');
     const serving = spawn(program, [...words, 'serve'], {
       cwd: home,

@@ -30,7 +30,7 @@ function runtimesIn(folder: string): string[] {
 }
 
 test.runIf(hasReleased())(
-  'a cluster of the previous release is upgraded and downgraded under load, each time with the runtime',
+  "a cluster is upgraded from the previous release and downgraded under load, with each one's runtime",
   { timeout: 600_000 },
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'sy-rt-'));

@@ -1,4 +1,4 @@
-/** Clusters that need an upgrade, and in which the console of a release was killed. The advice must lead to an end. */
+/** Clusters of old releases whose console was killed during a change. Following the advice must resolve each. */
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -18,7 +18,7 @@ async function killAt(step: string, line: string, { script, folder }: { script: 
   expect(killed.process.signalCode, killed.said()).toBe('SIGKILL');
 }
 
-test.runIf(hasReleased())('a rolling upgrade of 0.7.0 that 0.8.0 has begun needs the outage', LONG, async () => {
+test.runIf(hasReleased())('a half-done upgrade from 0.7.0 to 0.8.0 needs --accept-outage', LONG, async () => {
   const { folder, script } = await labOfRelease('0.7.0');
   await withConsole(script, folder, async (call) => {
     await call('cluster create orders --hosts host-1,host-2,host-3');
@@ -33,7 +33,7 @@ test.runIf(hasReleased())('a rolling upgrade of 0.7.0 that 0.8.0 has begun needs
   });
 });
 
-test.runIf(hasReleased())('a restore that 0.2.0 has begun is finished by 0.7.0, or destroyed', LONG, async () => {
+test.runIf(hasReleased())('a restore interrupted in 0.2.0 needs 0.7.0 or a destroy', LONG, async () => {
   const old = await labOfRelease('0.2.0', 2);
   const { folder } = old;
   const clusters = { orders: 'host-1', doomed: 'host-2' };

@@ -1,6 +1,6 @@
 /**
- * kubeadm's checks accept a node as an external etcd. Both run in a network namespace of their own, and kubeadm finds no
- * other program, so it can only look.
+ * kubeadm's checks accept a node as an external etcd. Both run in their own network namespace, and kubeadm finds no
+ * other program, so it cannot change anything.
  */
 import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** A limit leaves the leaders of Kubernetes and Patroni in place, and its preview has said that it may not. */
+/** A rate limit does not cost Kubernetes or Patroni their leaders, although its preview warns that it may. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -49,7 +49,7 @@ async function throughout(check: () => Promise<void>): Promise<void> {
   for (const endMs = performance.now() + OBSERVED_MS; performance.now() < endMs; await pause(1000)) await check();
 }
 
-test('Patroni keeps its primary at one request per second', async ({ skip, onTestFinished }) => {
+test('Patroni keeps its primary when it is limited to one request per second', async ({ skip, onTestFinished }) => {
   skip(missing !== null, missing ?? '');
   const dir = mkdtempSync(join(tmpdir(), 'synod-patroni-'));
   onTestFinished(() => rmSync(dir, { recursive: true, force: true }));

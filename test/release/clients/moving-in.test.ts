@@ -22,7 +22,7 @@ import { MAPS, type Resource, startApiServer } from './kube-apiserver.ts';
 const OUTLASTS_SECONDS = 25;
 
 test.for(['3.4', '3.5'] as const)(
-  'clients move from etcd %s by themselves',
+  'running clients move from etcd %s to a promoted standby without a restart',
   { timeout: 600_000 },
   async (release, context) => {
     skipWithout('kube-apiserver', context);

@@ -8,7 +8,9 @@ import { until } from '../../fixtures/until.ts';
 import { Site } from '../../system/runbooks/site.ts';
 import { WAIT_MS } from './client-site.ts';
 
-test('Patroni keeps its primary, sees changes and fails over', { timeout: 400_000 }, async (context) => {
+test('Patroni keeps its primary, sees changes and fails over after authentication is enabled', {
+  timeout: 400_000,
+}, async (context) => {
   context.skip(missing !== null, missing ?? '');
   const site = new Site(['db1']);
   const dir = mkdtempSync(join(tmpdir(), 'synod-patroni-'));

@@ -72,7 +72,7 @@ describe.runIf(missing === null)('Patroni', { timeout: 400_000 }, () => {
     expect(members.map(({ Role }) => Role).toSorted()).toEqual(['Leader', 'Replica']);
   });
 
-  it('keeps its leader while that of Synod is killed, and switches over then', async () => {
+  it("keeps its primary when Synod's leader is killed, and can then switch over", async () => {
     const before = leaderOf(await shown());
     await cluster.killLeader();
     // Longer than the lease of Patroni's leader.
@@ -107,7 +107,7 @@ describe.runIf(missing === null)('Patroni', { timeout: 400_000 }, () => {
     );
   }
 
-  it('gets its configuration back by a restore in place, and goes on', async () => {
+  it('gets its configuration back from a restore in place, and keeps running', async () => {
     await isTagged('backed_up');
     await cluster.backUp();
     await ctl('edit-config', '--force', '-s', 'maximum_lag_on_failover=4711');
@@ -118,7 +118,7 @@ describe.runIf(missing === null)('Patroni', { timeout: 400_000 }, () => {
     await isTagged('restored');
   });
 
-  it('goes on after the nodes have got new certificates for expired ones', async () => {
+  it("keeps running after the nodes' expired certificates are renewed", async () => {
     await cluster.expire();
     const logOf = (name: string) => readFileSync(join(dir, `${name}.log`), 'utf8');
     await until('its complaint', () => logOf('pg1').includes('certificate verify failed'), 120_000);
@@ -127,7 +127,7 @@ describe.runIf(missing === null)('Patroni', { timeout: 400_000 }, () => {
     await isTagged('renewed');
   });
 
-  it('goes on after a recovery from two lost hosts of three', async () => {
+  it('keeps running after a recovery from the loss of two of three hosts', async () => {
     await cluster.loseMajorityAndRecover();
     expect(await until('the configuration', () => ctl('show-config'), 120_000)).toContain('renewed');
     await isTagged('recovered');

@@ -26,7 +26,7 @@ const client = new Etcd3({
 });
 setInterval(() => client.get('app/order').then((order) => client.put('app/served').value(order ?? '').exec()).catch(console.log), 300);`;
 
-test('applications outlive the loss of all hosts', { timeout: 600_000 }, async (context) => {
+test('Kubernetes and Patroni resume on a restore of a lost site', { timeout: 600_000 }, async (context) => {
   skipWithout('kube-apiserver', context);
   context.skip(missing !== null, missing ?? '');
   const site = new Site([...LOST, 'db4']);

@@ -6,7 +6,7 @@ import { freePorts } from '../../fixtures/free-ports.ts';
 import { until } from '../../fixtures/until.ts';
 import { openSite, skipWithout, WAIT_MS } from './client-site.ts';
 
-test('Traefik routes by the keys, also after the leader is killed', { timeout: 300_000 }, async (context) => {
+test('Traefik follows route changes, also after a leader kill', { timeout: 300_000 }, async (context) => {
   skipWithout('traefik', context);
   const site = await openSite(context);
   const [front, back] = await freePorts(2);

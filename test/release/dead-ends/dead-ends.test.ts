@@ -6,7 +6,7 @@ import { optionsOf, play, type Trial } from '../../long/dead-ends/trial.ts';
 const sample: Trial[] = [{ change: 'add', state: 'quota', steps: 6, seed: 1 }];
 
 it.for(sample.map((trial) => [optionsOf(trial), trial] as const))(
-  'the remedies lead out: %s',
+  'the suggested remedies resolve an interrupted change: %s',
   { timeout: 300_000 },
   async ([, trial]) => {
     const bed = await Bed.open();

@@ -16,7 +16,7 @@ const confined = [...words, '--user', '--map-current-user', '--keep-caps', 'sh',
 const canForbid = spawnSync(program, [...confined, 'true']).status === 0;
 const obstacle = whatIsMissing({ 'no way to forbid user namespaces': canForbid });
 
-describe.skipIf(obstacle !== '')('without user namespaces', () => {
+describe.skipIf(obstacle !== '')('synod start without user namespaces', () => {
   let desk: Desk;
   beforeAll(async () => {
     desk = await Desk.open();

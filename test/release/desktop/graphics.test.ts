@@ -1,4 +1,4 @@
-/** The first start on displays without a graphics card, with Electron left to try its driver. */
+/** The first start on displays without a graphics card, where Electron still tries its GPU driver. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ const obstacle = whatIsMissing();
 const PATIENCE = { timeout: 120_000, interval: 500 };
 
 describe.skipIf(obstacle !== '')(
-  'on a display without a graphics driver',
+  'the desktop application without a GPU',
   { concurrent: true, timeout: 200_000 },
   () => {
     it('shows the console on X11', async ({ expect, onTestFinished }) => {
@@ -27,7 +27,7 @@ describe.skipIf(obstacle !== '')(
       await expect.poll(() => windowNamed(desk, 'Synod'), PATIENCE).toBe('');
     });
 
-    it('shows the console on Wayland, and keeps the demo that opened it', async ({ expect, onTestFinished }) => {
+    it('shows the console on Wayland, and keeps the demo running', async ({ expect, onTestFinished }) => {
       const { desk, appDir, electron } = await deskFor('wayland', onTestFinished);
       desk.env['ELECTRON_OVERRIDE_DIST_PATH'] = electron;
       const node = join(appDir, `node_modules/node-linux-${process.arch}/bin/node`);
@@ -44,7 +44,7 @@ describe.skipIf(obstacle !== '')(
       await expect.poll(() => desk.showsConsole(), PATIENCE).toBe(false);
     });
 
-    it('offers a browser when no window comes, and opens it', async ({ expect, onTestFinished }) => {
+    it('offers a browser when no window appears, and opens it', async ({ expect, onTestFinished }) => {
       const { desk, appDir, electron } = await deskFor('x11', onTestFinished);
       const browser = new StandInBrowser(desk);
       // With this switch the page's process waits for a debugger.

@@ -1,4 +1,4 @@
-/** A host's password that a person wants kept: in the desktop's own keyring, or, where there is none, not at all. */
+/** A host's password is saved only in the desktop's keyring. Without a keyring, it is not saved. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
@@ -25,7 +25,7 @@ const obstacle = whatIsMissing({ [`no ${missing.join(' or ')}`]: missing.length 
 const PATIENCE = { timeout: 30_000 };
 const PASSWORD = 'correct horse battery staple';
 
-describe.skipIf(obstacle !== '')('a password that is to be kept', { timeout: 90_000 }, () => {
+describe.skipIf(obstacle !== '')("a host's password", { timeout: 90_000 }, () => {
   let desk: Desk;
   let checkout: ReturnType<typeof checkoutFor>;
   let running: RunningApp | null = null;
@@ -56,7 +56,7 @@ describe.skipIf(obstacle !== '')('a password that is to be kept', { timeout: 90_
     return { dialog: running.page.getByTestId('prompt'), login };
   }
 
-  it('is not kept without a keyring, and serves all the same', async () => {
+  it('works for the login without a keyring, but cannot be saved', async () => {
     const { dialog, login } = await start();
     await dialog.getByLabel('Password').fill(PASSWORD, PATIENCE);
     await dialog.getByText('No keyring is available').waitFor();
@@ -64,7 +64,7 @@ describe.skipIf(obstacle !== '')('a password that is to be kept', { timeout: 90_
     expect(await login).toBe('reachable');
   });
 
-  it('is kept sealed in one, and not asked for again', async () => {
+  it('is saved encrypted with a keyring, and not asked for again after a restart', async () => {
     await openKeyring(desk);
     const first = await start();
     await first.dialog.getByLabel('Password').fill(PASSWORD, PATIENCE);

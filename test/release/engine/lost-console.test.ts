@@ -71,7 +71,7 @@ describe.runIf(canRun)('a cluster of the previous release', { timeout: 240_000 }
     return adoption;
   };
 
-  it('is renewed after expiry, although an upgrade is pending', async () => {
+  it('has its expired certificates renewed, although an upgrade is pending', async () => {
     const { clusters } = await snapshotWhere(current.client, ({ clusters: [one] }) => one?.quorum.working === 3);
     const [cluster = { clusterId, nodes: [] }] = clusters;
     const homes = consoles.lab.hosts.map(({ home }) => home);
@@ -84,7 +84,7 @@ describe.runIf(canRun)('a cluster of the previous release', { timeout: 240_000 }
     expect(await until('a write', () => swapped(old, 'a', 'first'))).toBe('first');
   });
 
-  it('is read and backed up through SSH by a console without its key', async () => {
+  it('is read and backed up over SSH by a console without its CA key', async () => {
     expect((await view())?.keys?.authorityKey).toBe('onlyHere');
     expect(await loseConsole()).toMatchObject({ hasKey: false });
     const { client, stateDir } = current;
@@ -94,7 +94,7 @@ describe.runIf(canRun)('a cluster of the previous release', { timeout: 240_000 }
     await succeeded(client, (await client.backups.take(order)).operationId);
   });
 
-  it('gets a new authority on a typed confirmation, while its clients keep their files', async () => {
+  it('gets a new CA after a typed confirmation, and still admits its existing clients', async () => {
     expect(printed((await rotate({})).failure)).toContain('rotate-certificates orders --authority');
     const mistyped = rotate({ authority: true }, accepting(deletionOf('order')));
     await expect(mistyped).rejects.toMatchObject({ data: { kind: 'notConfirmed' } });

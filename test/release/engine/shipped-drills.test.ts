@@ -39,7 +39,7 @@ const FAILS_OVER_SLOWLY: Sabotage = {
   put: '    electionTimeoutMs: 5 * electionTimeoutMs,',
 };
 
-describe('on five hosts', { timeout: 300_000 }, () => {
+describe('the shipped drills on five hosts', { timeout: 300_000 }, () => {
   const cluster = new DrilledCluster();
   beforeAll(() => cluster.begin(5), 300_000);
   afterAll(() => cluster.close(), 60_000);
@@ -56,14 +56,14 @@ describe('on five hosts', { timeout: 300_000 }, () => {
     expect(await cluster.heldFaults()).toEqual([]);
   });
 
-  it('the explanation of that time knows the failover of a drill', async () => {
+  it('the post-mortem attributes a failover to the drill that caused it', async () => {
     const { clusterId, createdAtUnixMs: fromUnixMs } = await cluster.view();
     const { causes } = await cluster.client.causes.explain({ clusterId, fromUnixMs, toUnixMs: Date.now() });
     const failover = causes.find(({ cause }) => cause === 'failover');
     expect(failover?.evidence[0]?.text).toContain('"Drill maintenance"');
   });
 
-  it('no key is left', async () => {
+  it('no drill key is left in the database afterwards', async () => {
     const { clusterId } = await cluster.view();
     const all = { prefix: 'synod-drill/', delimiter: null, from: null, limit: 10, asKnownBy: null, revision: null };
     const { entries } = await until('a listing', () => cluster.client.keys.list({ clusterId, ...all }), 60_000);
@@ -72,7 +72,7 @@ describe('on five hosts', { timeout: 300_000 }, () => {
 });
 
 /** Each bug breaks another expectation, so one cluster has them all. */
-describe('a seeded bug', { timeout: 400_000 }, () => {
+describe('with a bug injected into the nodes', { timeout: 400_000 }, () => {
   const cluster = new DrilledCluster();
   const bugs = [LEADER_TRUSTS_ITSELF, WATCH_RESUMES_LATE, LEASES_END_EARLY, FAILS_OVER_SLOWLY, ANSWERS_BEFORE_SYNC];
   beforeAll(() => cluster.begin(3, bugs), 300_000);
@@ -96,7 +96,7 @@ describe('a seeded bug', { timeout: 400_000 }, () => {
     expect((await cluster.client.drills.page(report)).pictures[0]?.title).toMatch(/^Counterexample/);
   }
 
-  it('fails paused-leader, if a leader reads from its memory after a pause', async () => {
+  it('the paused-leader drill fails if a leader serves stale reads after a pause', async () => {
     const report = await failureBy('linearizable', 'paused-leader');
     await expectCounterexample(report);
     expect(report.figures.lostWrites).toBe(0);
@@ -106,16 +106,16 @@ describe('a seeded bug', { timeout: 400_000 }, () => {
   it.each([
     ['a resumed watch skips an event', 'watch errors', /skipped revision/],
     ['leases end early', 'early lease ends', /was gone after/],
-  ])('fails it, if %s', async (_, expectation, words) => {
+  ])('the paused-leader drill fails if %s', async (_, expectation, words) => {
     expect((await failureBy(expectation, 'paused-leader')).summary).toMatch(words);
   });
 
-  it('fails it, if nodes wait five times their election timeout', async () => {
+  it('the paused-leader drill fails if nodes wait five times their election timeout', async () => {
     expect((await failureBy('write gap', 'paused-leader')).summary).toContain('(2 failovers) at most');
   });
 
   // The last one, because it damages the data.
-  it('fails power-cut, if nodes answer before their sync', async () => {
+  it('the power-cut drill fails if nodes acknowledge writes before syncing them', async () => {
     await expectCounterexample(await failureBy('lost writes', 'power-cut'));
   });
 });

@@ -126,7 +126,7 @@ describe.skipIf(!hasEtcd || !hasEtcdctl)("etcd's clients (needs etcd and etcdctl
     return events;
   }
 
-  test("keep kubeadm's certificates, their users and their revisions, on the way in and out", async () => {
+  test('keep their kubeadm certificates, users and revisions when moved to Synod and back', async () => {
     makeFiles(KUBEADM);
     company.make('server', { by: 'old', extensions: [...FOR_BOTH, 'subjectAltName=IP:127.0.0.1'] });
     const tls = { ca: company.path('ca.crt'), cert: company.path('server.pem'), key: company.path('server.key') };
@@ -195,13 +195,13 @@ describe.skipIf(!hasEtcd || !hasEtcdctl)("etcd's clients (needs etcd and etcdctl
     return `https://127.0.0.1:${await server.listen({ host: '127.0.0.1', port: 0 })}`;
   }
 
-  test.for(Object.entries(otherShapes))('keep certificates in the shape of %s', async ([, shape]) => {
+  test.for(Object.entries(otherShapes))('can keep using certificates in the style of %s', async ([, shape]) => {
     makeFiles(shape);
     await follow('Check the certificates');
     expect(await ctl(await portUnderOldCa(), 'put a 1')).toBe('OK\n');
   });
 
-  test("learn from the manual's check that nodes refuse a certificate with its CA's subject", async () => {
+  test("are refused if their certificate has its CA's subject, as the manual's check predicts", async () => {
     // Go leaves out the key identifier if the subjects are equal.
     makeFiles({ ca: CFSSL_CA, client: { ...CFSSL_CA, extensions: [...FOR_BOTH, 'authorityKeyIdentifier=none'] } });
     await expect(follow('Check the certificates')).rejects.toThrow(/self.signed certificate/);

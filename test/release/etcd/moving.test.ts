@@ -107,7 +107,7 @@ describe.skipIf(!hasEtcd || !hasEtcdctl || !existsSync(etcdReleases['3.4'].serve
       { way: 'from Synod to etcd 3.4', source: synod, target: olderEtcd },
       { way: 'from etcd 3.4 to Synod', source: olderEtcd, target: synod },
     ])('$way', ({ source, target }) => {
-      test('keys, history and leases arrive, and both go on alike', async () => {
+      test('keys, history and leases are transferred, and later writes give equal results', async () => {
         const from = await source();
         await changeAtRandom(from, 500);
         await from.ctl('compact 40');
@@ -125,12 +125,12 @@ describe.skipIf(!hasEtcd || !hasEtcdctl || !existsSync(etcdReleases['3.4'].serve
         expect(await historyOf(to)).toEqual(await historyOf(from));
       });
 
-      test('an empty store arrives', async () => {
+      test('an empty database is transferred, and its first write gets revision 2', async () => {
         await (await source()).ctl(`snapshot save ${file}`);
         expect((await (await target(file)).client.put('a', 'v')).header?.revision).toBe(2n);
       });
 
-      test('users, passwords and permissions arrive', async () => {
+      test('users, passwords and permissions are transferred', async () => {
         const from = await source();
         for (const words of [
           'user add root:top',
@@ -156,7 +156,7 @@ describe.skipIf(!hasEtcd || !hasEtcdctl || !existsSync(etcdReleases['3.4'].serve
       });
     });
 
-    test('etcd compacts and defragments a tree of several levels, which then comes back', async () => {
+    test('a large database is unchanged after etcd has imported, compacted and defragmented it', async () => {
       const from = await synod();
       for (let at = 0; at < 20_000; at++) await from.node.propose(put(`k/${at % 701}`, Buffer.alloc(at % 300, at)));
       await from.ctl(`snapshot save ${file}`);
@@ -166,7 +166,7 @@ describe.skipIf(!hasEtcd || !hasEtcdctl || !existsSync(etcdReleases['3.4'].serve
       expect((await (await synod(file)).client.range(asked)).kvs).toEqual((await from.client.range(asked)).kvs);
     });
 
-    test('after a raised revision a watcher that resumes is told so, and etcd keeps that revision', async () => {
+    test('a raised revision cancels a resumed watch as compacted, and survives an export to etcd', async () => {
       const from = await synod();
       await changeAtRandom(from, 100);
       await from.client.put('a', 'kept');
@@ -211,7 +211,7 @@ describe.skipIf(!hasEtcd || !hasEtcdctl || !existsSync(etcdReleases['3.4'].serve
   },
 );
 
-test('writes and compactions during an export do not change it', async () => {
+test('writes and compactions during a snapshot export do not change the snapshot', async () => {
   const node = new SingleMachinePort();
   const write = async (count: number) => {
     for (let at = 0; at < count; at++) await node.propose(put(`k/${at % 3000}`, Buffer.alloc(200, at + count)));

@@ -18,7 +18,7 @@ import { installPackages } from '../../lab/packages.ts';
 
 const obstacle = labObstacle();
 
-describe.skipIf(obstacle !== null)(`a host (skipped: ${obstacle})`, { timeout: 300_000 }, () => {
+describe.skipIf(obstacle !== null)(`on a host (skipped: ${obstacle})`, { timeout: 300_000 }, () => {
   const stateDir = makeStateDir();
   let lab: Lab;
   let host: LabHost;
@@ -64,7 +64,7 @@ describe.skipIf(obstacle !== null)(`a host (skipped: ${obstacle})`, { timeout: 3
   const setUserGroups = (value: 'yes' | 'no') =>
     host.root(`sed -i 's/^USERGROUPS_ENAB.*/USERGROUPS_ENAB ${value}/' /etc/login.defs`);
 
-  it("loses Synod's group with the last node, although userdel keeps groups", async () => {
+  it('the synod group is deleted with the last node, even if userdel keeps groups', async () => {
     await setUserGroups('no');
     const destroy = await create('system');
     expect(await group()).toMatch(/^synod:/);
@@ -72,7 +72,7 @@ describe.skipIf(obstacle !== null)(`a host (skipped: ${obstacle})`, { timeout: 3
     expect(await group()).toBe('');
   });
 
-  it('keeps a group that it had, and is refused while that has members', async () => {
+  it('an existing synod group is refused while it has members, and kept after a destroy', async () => {
     await setUserGroups('yes');
     await host.root('groupadd --gid 777 --users plain synod');
     onTestFinished(async () => void (await host.tryRoot('groupdel synod')));
@@ -84,7 +84,7 @@ describe.skipIf(obstacle !== null)(`a host (skipped: ${obstacle})`, { timeout: 3
     expect(await group()).toBe('synod:x:777:\n');
   });
 
-  it('has no node restarted by needrestart', async ({ skip }) => {
+  it('needrestart does not restart nodes after a library upgrade', async ({ skip }) => {
     const missing = await installPackages(host, ['needrestart']);
     if (missing !== null) skip(missing);
     const destroys = [await create('system'), await create('home', 2480)];

@@ -1,4 +1,4 @@
-/** What a preflight says of real firewalls: ufw, firewalld and rules of iptables' own, on, off and as a login without rights sees them. */
+/** The host check's verdict on ufw, firewalld and plain iptables rules: on, off, and for a user without root. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseHostProbe, hostProbeScript } from '../../../electron/engine/changes/hosts/checks/probes/probe.ts';
 import { firewallCheck } from '../../../electron/engine/changes/hosts/checks/pure/system-items.ts';
@@ -9,7 +9,7 @@ import { installPackages } from '../../lab/packages.ts';
 
 const obstacle = labObstacle();
 
-describe.skipIf(obstacle !== null)(`firewalls (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
+describe.skipIf(obstacle !== null)(`the firewall check (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
   let lab: Lab;
   beforeAll(async () => {
     lab = await startLab({ hosts: 3 });
@@ -22,7 +22,7 @@ describe.skipIf(obstacle !== null)(`firewalls (skipped: ${obstacle})`, { timeout
     return `${item.verdict}: ${item.found}`;
   }
 
-  it('ufw: off, on, and with the ports open', async ({ skip }) => {
+  it('warns about ufw only while it is enabled and blocks the ports', async ({ skip }) => {
     const host = lab.host(1);
     const missing = await installPackages(host, ['ufw']);
     if (missing !== null) return skip(`skipped: ${missing}`);
@@ -35,7 +35,7 @@ describe.skipIf(obstacle !== null)(`firewalls (skipped: ${obstacle})`, { timeout
     expect(await judged(host)).toBe('pass: ufw lets 2380 and 2379 through');
   });
 
-  it('firewalld: without ports, as it comes, and with services and rich rules', async ({ skip }) => {
+  it('warns about firewalld by default, and recognises services and rich rules', async ({ skip }) => {
     const host = lab.host(2);
     const missing = await installPackages(host, ['firewalld', 'netbase']);
     if (missing !== null) return skip(`skipped: ${missing}`);
@@ -49,7 +49,7 @@ describe.skipIf(obstacle !== null)(`firewalls (skipped: ${obstacle})`, { timeout
     expect(await judged(host)).toBe('pass: firewalld lets 2380 and 2379 through');
   });
 
-  it('iptables: a last REJECT, a policy, a rule for somebody else, and only nft to read them', async ({ skip }) => {
+  it('evaluates iptables REJECT rules, policies and source rules, also with only nft installed', async ({ skip }) => {
     const host = lab.host(3);
     expect(await judged(host)).toBe('pass: none that blocks traffic');
     expect(await judged(host, 'plain')).toBe('unknown: not readable without root');

@@ -1,4 +1,6 @@
-/** Short trials of a busy host, and of a store that is large for its link. `npm run bench -- far` has them at full size. */
+/**
+ * Short trials of a busy host, and of a database that is large for its link. `npm run bench -- far` has the full size.
+ */
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -47,7 +49,7 @@ describe.skipIf(obstacle !== null)(`slow hosts (skipped: ${obstacle})`, { timeou
     rmSync(stateDir, { recursive: true, force: true });
   });
 
-  it('lists and backs up from a host with a tenth of a core', async () => {
+  it('listing keys and taking a backup succeed with a tenth of a CPU core', async () => {
     const { client } = under;
     await lab.host(1).limits.limitCpu(10);
     onTestFinished(() => lab.host(1).limits.limitCpu(null));
@@ -61,7 +63,7 @@ describe.skipIf(obstacle !== null)(`slow hosts (skipped: ${obstacle})`, { timeou
     expect((await client.backups.verify({ path })).snapshotBytes).toBeGreaterThan(KEYS * VALUE_BYTES);
   });
 
-  it('adds a node whose copy takes longer than any wait without progress', async () => {
+  it('adding a node succeeds when its slow snapshot transfer outlasts the no-progress timeout', async () => {
     const { client } = under;
     const usual = { ...progressTimeoutsMs };
     onTestFinished(() => void Object.assign(progressTimeoutsMs, usual));

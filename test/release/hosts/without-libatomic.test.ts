@@ -24,7 +24,7 @@ test.runIf(hasReleased() && labObstacle() === null).for([
   ['system', 'ops'],
   ['home', 'plain'],
 ] as const)(
-  'a cluster in %s mode loses no write in an upgrade, a power cut and a downgrade, and is then removed whole',
+  'without libatomic, a cluster in %s mode survives an upgrade, a power cut and a downgrade',
   { timeout: 900_000 },
   async ([place, user]) => {
     const folder = mkdtempSync(join(tmpdir(), 'sy-la-'));

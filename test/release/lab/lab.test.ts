@@ -1,4 +1,4 @@
-/** The lab itself: that its hosts are what they say, its faults do what they say, and nothing of it is left. */
+/** Tests the lab itself: its hosts and faults behave as described, and it leaves nothing behind. */
 import { networkInterfaces } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { attempt } from '../../lab/command.ts';
@@ -47,7 +47,7 @@ describe.skipIf(obstacle !== null)(`a lab of three hosts (skipped: ${obstacle})`
     );
   });
 
-  it('gives the machine no address, which would disturb its browsers', () => {
+  it('gives this machine no new address, which would disturb running browsers', () => {
     expect(Object.keys(networkInterfaces())).not.toContain(`synod-lab${lab.subnet}`);
   });
 
@@ -59,7 +59,7 @@ describe.skipIf(obstacle !== null)(`a lab of three hosts (skipped: ${obstacle})`
     expect(refused).toMatchObject({ exitCode: 255, stderr: expect.stringContaining('Host key verification failed') });
   });
 
-  it('loses with its power what was not synced, and nothing else', async () => {
+  it("loses only unsynced writes when a host's power is cut", async () => {
     const host = lab.host(1);
     await host.root(
       'cd /srv/data && echo kept > synced && sync synced && sync -f . && echo lost > not-synced && cat not-synced',
@@ -75,7 +75,7 @@ describe.skipIf(obstacle !== null)(`a lab of three hosts (skipped: ${obstacle})`
     expect(await host.root(found)).toMatch(/^kept\nkept\n\d{1,2}\n$/);
   });
 
-  it('keeps what a killed host wrote', async () => {
+  it('keeps the unsynced writes of a host that is killed', async () => {
     const host = lab.host(1);
     await host.root('echo kept > /srv/data/written');
     await host.kill();
@@ -83,7 +83,7 @@ describe.skipIf(obstacle !== null)(`a lab of three hosts (skipped: ${obstacle})`
     expect(await host.root('cat /srv/data/written')).toBe('kept\n');
   });
 
-  it('cuts the network one way and both ways, and heals', async () => {
+  it('partitions the network in one or both directions, and heals it', async () => {
     const [a, b, c] = [lab.host(1), lab.host(2), lab.host(3)];
     const hears = async (): Promise<boolean> => (await a.tryRoot(`ping -c 1 -W 1 ${b.address}`)).exitCode === 0;
     const counted = async (): Promise<number> =>
@@ -103,7 +103,7 @@ describe.skipIf(obstacle !== null)(`a lab of three hosts (skipped: ${obstacle})`
     expect(await hears()).toBe(true);
   });
 
-  it('freezes and thaws', async () => {
+  it('freezes a host so that SSH hangs, and resumes it', async () => {
     const host = lab.host(2);
     await host.freeze();
     const answer = await host.ssh('true', { timeoutMs: 1500 });
@@ -112,7 +112,7 @@ describe.skipIf(obstacle !== null)(`a lab of three hosts (skipped: ${obstacle})`
     expect((await host.ssh('true')).exitCode).toBe(0);
   });
 
-  it('has a data disk that fills up, fails and is repaired by a boot', async () => {
+  it("can fill or fail a host's data disk, which works again after a reboot", async () => {
     const host = lab.host(3);
     await host.disk.fill();
     expect((await host.tryRoot('echo more > /srv/data/more')).stderr).toContain('No space left on device');
@@ -130,8 +130,8 @@ describe.skipIf(obstacle !== null)(`a lab of three hosts (skipped: ${obstacle})`
   });
 });
 
-describe.skipIf(obstacle !== null)(`labs side by side (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
-  it('do not meet, and leave nothing', async () => {
+describe.skipIf(obstacle !== null)(`two labs (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
+  it('cannot reach each other, and leave nothing behind when removed', async () => {
     const [one, two] = await Promise.all([startLab({ hosts: 1 }), startLab({ hosts: [{ kind: 'light' }] })]);
     expect(one.host(1).address).not.toBe(two.host(1).address);
     expect((await one.host(1).tryRoot(`ping -c 1 -W 1 ${two.host(1).address}`)).exitCode).not.toBe(0);

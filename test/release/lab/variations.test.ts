@@ -1,4 +1,4 @@
-/** Hosts as operators have them: behind a bastion, of a strict team, with passwords, many and small; and labs whose owner died. */
+/** Lab hosts behind a bastion, hardened, with passwords or with resource limits, and labs whose owner was killed. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ const obstacle = labObstacle();
 /** The first lab of a machine builds its root file system. */
 const START_MS = 15 * 60_000;
 
-describe.skipIf(obstacle !== null)(`hosts of all kinds (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
+describe.skipIf(obstacle !== null)(`the lab (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
   let lab: Lab;
 
   beforeAll(async () => {
@@ -35,7 +35,7 @@ describe.skipIf(obstacle !== null)(`hosts of all kinds (skipped: ${obstacle})`, 
   }, START_MS);
   afterAll(async () => await lab.down());
 
-  it('reaches a host behind a bastion only over it', async () => {
+  it('has a host that is reachable only through a bastion', async () => {
     const behind = lab.host(2);
     expect(behind.fingerprints).toHaveLength(2);
     const direct = ['ssh', '-F', 'none', '-o', 'ConnectTimeout=1', '-o', 'BatchMode=yes', '-p', '2222', behind.address];
@@ -46,7 +46,7 @@ describe.skipIf(obstacle !== null)(`hosts of all kinds (skipped: ${obstacle})`, 
     });
   });
 
-  it('has strict hosts', async () => {
+  it('has a hardened host: no root login, SFTP, exec in /tmp, or sudo without a terminal', async () => {
     const host = lab.host(3);
     const ssh = async (command: string) => await host.ssh(command);
     expect((await host.ssh('true', { user: 'root' })).stderr).toContain('Permission denied');
@@ -57,13 +57,13 @@ describe.skipIf(obstacle !== null)(`hosts of all kinds (skipped: ${obstacle})`, 
     expect((await attempt(sftp as unknown as [string, ...string[]], { input: 'ls\n' })).exitCode).not.toBe(0);
   });
 
-  it('has hosts that greet before they obey, and ask for a password', async () => {
+  it('has hosts that print a greeting before a command, or require a password', async () => {
     const asks = await lab.host(4).ssh('true');
     expect(asks.stderr).toMatch(/Permission denied \(.*keyboard-interactive/);
     expect((await lab.host(5).ssh('echo done')).stdout).toBe('Welcome\ndone\n');
   });
 
-  it('moves the clock that programs see', async () => {
+  it("shifts the clock that a host's programs see", async () => {
     const host = lab.host(5);
     const offset = async () => Number((await host.ssh('date +%s')).stdout.split('\n').at(-2)) - Date.now() / 1000;
     await host.moveClock(600);
@@ -72,7 +72,7 @@ describe.skipIf(obstacle !== null)(`hosts of all kinds (skipped: ${obstacle})`, 
     await until('the clock is right', async () => Math.abs(await offset()) < 5);
   });
 
-  it('slows a cable down', async () => {
+  it("adds latency to a host's network link, and removes it", async () => {
     const host = lab.host(5);
     await host.link({ out: { delayMs: 80 } });
     const roundTripMs = async () =>
@@ -82,7 +82,7 @@ describe.skipIf(obstacle !== null)(`hosts of all kinds (skipped: ${obstacle})`, 
     await until('the round trip is short again', async () => (await roundTripMs()) < 80);
   });
 
-  it('limits memory, processes and the processor', async () => {
+  it("limits a host's memory, processes and CPU", async () => {
     const host = lab.host(5);
     await host.limits.limitProcesses(host.limits.pids().length + 5);
     const many = 'for i in $(seq 20); do sleep 30 & done';
@@ -100,7 +100,7 @@ describe.skipIf(obstacle !== null)(`hosts of all kinds (skipped: ${obstacle})`, 
 });
 
 describe.skipIf(obstacle !== null)(`a lab whose owner is killed (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
-  it('is off at once, and removed by the next start', async () => {
+  it('stops at once, and its files are removed when the next lab starts', async () => {
     const name = `orphan-${process.pid}`;
     const code = `import { startLab } from ${JSON.stringify(join(import.meta.dirname, '../../lab/lab.ts'))};
 await startLab({ hosts: 1, name: ${JSON.stringify(name)} });

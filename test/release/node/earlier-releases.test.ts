@@ -27,7 +27,7 @@ async function startOn(commit: string): Promise<TestCluster> {
 }
 
 it.runIf(hasReleased()).for(releases)(
-  'opens the data that nodes of %s left when killed under load',
+  'this release opens the data of %s nodes that were killed under load',
   async ([, commit]) => {
     const cluster = await startOn(commit);
     const before = cluster.write(cluster.node(1), 'before', 32);
@@ -53,7 +53,7 @@ it.runIf(hasReleased()).for(releases)(
 it.runIf(hasReleased()).for([
   ['0.1.0', /speaks no protocol that this node supports/],
   ['0.4.0', /no application protocol/],
-] as const)('refuses a peer of %s', async ([version, reason]) => {
+] as const)('an upgraded node refuses a peer that runs %s', async ([version, reason]) => {
   const cluster = await startOn(COMMIT_OF[version]);
   const upgraded = cluster.node(1);
   await upgraded.kill();

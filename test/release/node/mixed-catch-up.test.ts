@@ -15,7 +15,7 @@ const pairAt = (slot: number) => [`key-${slot % KEYS}`, String(slot).padEnd(128)
 const places = ['the returning node', 'its peers'] as const;
 
 test.for(places)(
-  'it catches up from a snapshot with the previous release on %s',
+  'a lagging node catches up from a snapshot, with the previous release on %s',
   { timeout: 240_000 },
   async (where) => {
     const released = releasedBundle(PREVIOUS_RELEASE);

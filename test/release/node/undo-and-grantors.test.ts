@@ -1,4 +1,6 @@
-/** Atomic undo and the grantors of leases change neither log nor snapshots in a way that the previous release would notice. */
+/**
+ * Atomic undo and the record of who granted each lease keep the log and snapshots compatible with the previous release.
+ */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -61,7 +63,7 @@ async function undoBesideLeases({ kv, clients: [client] }: Console, prefix: stri
 }
 
 it.runIf(hasReleased()).for([{ recordChanges: true } as const, {}])(
-  'upgrades from the previous release and downgrades again, with %o',
+  'undos and lease revocations survive an upgrade and a downgrade, with %o',
   async (settings) => {
     const cluster = await createTestCluster(3, { snapshotRule, ...settings });
     onTestFinished(() => cluster.close());
@@ -101,7 +103,7 @@ it.runIf(hasReleased()).for([{ recordChanges: true } as const, {}])(
   },
 );
 
-it('keeps grantors through a crash of all nodes, and gets lost ones from a peer', async () => {
+it('the record of who granted each lease survives a crash of all nodes, or is fetched from a peer', async () => {
   const cluster = await createTestCluster(3, { snapshotRule });
   onTestFinished(() => cluster.close());
   await cluster.begin();
@@ -116,7 +118,7 @@ it('keeps grantors through a crash of all nodes, and gets lost ones from a peer'
     });
 });
 
-it('keeps a lease that gained a key after the preview, even if the next leader loads it from a snapshot', async () => {
+it('a bulk revocation spares a lease that gained a key after the preview, even across a restart', async () => {
   const cluster = await createTestCluster(3, { snapshotRule });
   onTestFinished(() => cluster.close());
   await cluster.begin();
@@ -139,7 +141,7 @@ it('keeps a lease that gained a key after the preview, even if the next leader l
 });
 
 it.runIf(hasReleased())(
-  'revokes one lease as previewed, with or without the leader, and beside the previous release',
+  'a lease is revoked only if unchanged since its preview, also beside the previous release',
   async () => {
     const cluster = await createTestCluster(3);
     onTestFinished(() => cluster.close());

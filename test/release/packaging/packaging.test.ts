@@ -1,6 +1,6 @@
 /**
- * The packaged application: built with the real Electron, copied to another folder, and started there by an ordinary user who does the main
- * job. So its fuses, its resources and the runtime for hosts are proven as a user gets them.
+ * The packaged application is built with the real Electron, copied to another directory, and used by an ordinary user.
+ * This tests its fuses, its resources and the hosts' runtime as a user gets them.
  */
 import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -69,7 +69,7 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     rmSync(output, { recursive: true, force: true });
   }, 60_000);
 
-  it('packs the shell and the renderer, and neither dependencies nor sources', () => {
+  it('contains the main process and the renderer, but no dependencies or sources', () => {
     const files = listPackage(join(installed, 'resources/app.asar'), { isPack: false });
     expect(files).toContain('/dist/desktop/main.js');
     expect(files).toContain('/dist/app/index.html');
@@ -77,12 +77,12 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     expect(existsSync(join(installed, 'resources/synod/simulator/drill.js'))).toBe(true);
   });
 
-  it("has the licences, and is not built without Electron's", () => {
+  it("includes the licences, and fails to build without Electron's", () => {
     expectLicences(join(installed, 'resources/synod'));
     expect(() => keepElectronLicences(output, output)).toThrow('This Electron lacks its file LICENSE');
   });
 
-  it('is not built without a runtime for hosts', async () => {
+  it('fails to build without a Node.js runtime for hosts', async () => {
     const cache = join(output, 'synod/runtimes');
     mkdirSync(cache, { recursive: true });
     for (const { name, version } of Object.values(hostRuntimes))
@@ -93,7 +93,7 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     await expect(built).rejects.toThrow('the Node runtime for it is not available');
   });
 
-  it('does the main job from another folder, for an ordinary user', async () => {
+  it('creates and operates a cluster for an ordinary user, from another directory', async () => {
     running = await startPackaged(desk, join(installed, 'synod'));
     await new ClusterOnScreen(running.page).liveThrough();
     expect(existsSync(join(desk.home, '.local/state/synod/lab'))).toBe(false);
@@ -104,7 +104,7 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     running = null;
   }, 300_000);
 
-  it('opens in a browser instead of without its sandbox', async () => {
+  it('opens in a browser instead of running with --no-sandbox', async () => {
     // As an AppImage does where user namespaces are forbidden.
     const browser = new StandInBrowser(desk);
     const started = desk.start(join(installed, 'synod'), ['--no-sandbox']);
@@ -114,7 +114,7 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     expect(started.exitCode).toBe(0);
   }, 60_000);
 
-  it('has shut the ways to run other code in it', () => {
+  it("has Electron's fuses set so that it cannot be made to run other code", () => {
     const binary = join(installed, 'synod');
     const [program, ...words] = asOrdinaryUser(binary);
     const { stdout, error } = spawnSync(program, [...words, '-e', 'process.stdout.write("ran as Node")'], {
@@ -133,7 +133,7 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     expect(fusesOf(readFileSync(binary))[7]).toBe('0');
   });
 
-  describe.skipIf(!canInstall)('in a throw-away root', () => {
+  describe.skipIf(!canInstall)('installed in a temporary root file system', () => {
     let system: ThrowAwayRoot;
     const leftovers = () => system.run("cd /run/changes; find . -ipath '*synod*' ! -type c");
     /** Rejects unless the application in `folder` has the licences of the unpacked one. */
@@ -180,12 +180,12 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
       await system.asUser('synod lab down --yes; kill $(cat /tmp/home/window.pid)');
     }, 240_000);
 
-    it('removing it leaves nothing', async () => {
+    it('purging the deb leaves no file behind', async () => {
       await system.run('dpkg --purge synod');
       expect(await leftovers()).toBe('');
     });
 
-    it('the rpm keeps its command in an upgrade, and the runtimes for hosts as they are pinned', async () => {
+    it('the rpm keeps its command after a reinstall, and has the pinned runtimes for hosts', async () => {
       await system.run('rpm -i --nodeps /run/packages/*.rpm; rpm --reinstall --nodeps /run/packages/*.rpm');
       expect(await system.asUser('synod --version')).toBe(version);
       const digests = await system.run('find /opt/Synod -name node -type f | xargs openssl dgst -sha256');
@@ -197,7 +197,7 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
       expect(await leftovers()).toBe('');
     }, 120_000);
 
-    it('the archive has the command line and the licences', async () => {
+    it('the tar archive has a working command line and the licences', async () => {
       await system.asUser('mkdir ~/"my programs"');
       await system.run('tar -xf /run/packages/*.tar.gz -C "/tmp/home/my programs"');
       expect(await system.asUser('ln -s ~/my*/*/resources/synod/bin/synod ~/link; ~/link --version')).toBe(version);

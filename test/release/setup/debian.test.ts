@@ -24,7 +24,7 @@ function enabledAfter(...paths: string[]): string[] {
   return globSync(['etc/systemd/system/*/*', 'etc/rc?.d/S*'], { cwd });
 }
 
-it('enables no service, and neither does a later upgrade of the package', ({ skip }) => {
+it('the test set-up installs Debian packages without enabling their services, also on upgrade', ({ skip }) => {
   skip(!existsSync('/usr/bin/deb-systemd-helper'), 'this is not Debian');
   expect(enabledAfter(USUAL_PATH)).toHaveLength(2);
   expect(enabledAfter(PATH_WITHOUT_SERVICES, USUAL_PATH)).toEqual([]);

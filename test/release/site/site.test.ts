@@ -1,4 +1,4 @@
-/** A whole site, by the files and commands of its page in the manual. The judge is etcdctl, behind HAProxy. */
+/** Sets up a site with the files and commands of its page in the manual. etcdctl checks it through HAProxy. */
 import { existsSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -32,7 +32,7 @@ describe.skipIf(obstacle !== null)(`a site behind a bastion (skipped: ${obstacle
   beforeAll(() => (site = new DataCentre()).open(), 15 * 60_000);
   afterAll(() => site.close(), 120_000);
 
-  it('gets its cluster from an inventory, an intermediate and a file', async () => {
+  it('gets its cluster from an Ansible inventory, an intermediate CA and a cluster file', async () => {
     await follow('Import the hosts');
     await follow('Import the intermediate CA');
     const [applied, status] = await follow('Create the cluster');
@@ -64,7 +64,7 @@ describe.skipIf(obstacle !== null)(`a site behind a bastion (skipped: ${obstacle
     await until('all ports answer', async () => (await relayed()).filter(({ state }) => state === 'ok').length === 5);
   });
 
-  it('loses no write of that client while a drill cuts off a rack', async () => {
+  it('loses no acknowledged write while a drill isolates a rack', async () => {
     const acknowledged: string[] = [];
     const stop = new AbortController();
     const write = async () => {
@@ -96,7 +96,7 @@ describe.skipIf(obstacle !== null)(`a site behind a bastion (skipped: ${obstacle
     expect(report.faults.map(({ title }) => title)).toEqual([expect.stringContaining('node-1 and node-2')]);
   });
 
-  it('is not changed by the same file again', async () => {
+  it('is unchanged when the same cluster file is applied again', async () => {
     const processes = async () => (await view()).nodes.map(({ service }) => service?.pid);
     const before = await processes();
     const [printed] = await follow('Apply the file again');

@@ -58,13 +58,13 @@ test.for([
   expect(sandbox.read('subject.ts')).toBe(SOURCE);
 });
 
-test('a sample depends on the seed, but not on line numbers', async () => {
+test('a sample of mutants depends on the seed, but not on line numbers', async () => {
   const ids = (all: Mutant[], seed: number) => drawSample(all, seed, 5).map(({ id }) => id);
   expect(ids(await listMutants('subject.ts', `\n\n${SOURCE}`), 1)).toEqual(ids(mutants, 1));
   expect(ids(mutants, 2)).not.toEqual(ids(mutants, 1));
 });
 
-test("a test cannot delete root's files, and its failure without a mutant ends the run", async ({ skip }) => {
+test("a sandboxed test cannot delete root's files, and its failure without a mutant ends the run", async ({ skip }) => {
   skip(!canChangeUser, 'needs root');
   write('../outside', '');
   write('deletes.test.ts', "import { unlinkSync } from 'node:fs'; unlinkSync('../outside');");

@@ -34,12 +34,12 @@ function start(words: string, env: NodeJS.ProcessEnv = {}) {
 
 const run = (words: string, env?: NodeJS.ProcessEnv) => start(words, env).ended;
 
-describe('the system tests', () => {
+describe('a rerun of the system tests', () => {
   it.for([
     ['SIGKILL', 'its process group'],
     ['SIGINT', 'its process group'],
     ['SIGTERM', 'its own process'],
-  ] as const)('continue after %s to %s, which is no failure', async ([signal, target]) => {
+  ] as const)('resumes after %s to %s, without counting that as a failure', async ([signal, target]) => {
     const { pid, ended } = start('system', { TROUBLE: 'hangs' });
     await until('the first pass', () => new TreeResults(tree).pending([PASSES]).length === 0);
     process.kill(target === 'its own process' ? pid : -pid, signal);
@@ -54,7 +54,7 @@ describe('the system tests', () => {
     ['fails', "meets its trouble: expected 'fails' not to be 'fails'"],
     ['throws', 'unhandled error: database is not open'],
     ['dies', 'unhandled error: '],
-  ])('keep the failure of a file that %s, although its rerun passes', async ([trouble, detail]) => {
+  ])('still reports a file that %s in the first run, although it now passes', async ([trouble, detail]) => {
     expect((await run('system', { TROUBLE: trouble })).exitCode).toBe(1);
     const { printed, exitCode } = await run('system');
     expect(printed).toMatch(new RegExp(`FAIL ${TROUBLED}: ${detail}.*passed when it was run again`));
@@ -65,7 +65,7 @@ describe('the system tests', () => {
   it.for([
     ['fails', 'meets its trouble'],
     ['throws', 'unhandled error: database is not open'],
-  ])('keep the failure of a file that %s and is then interrupted', async ([trouble, detail]) => {
+  ])('still reports a file that %s in a first run that was then interrupted', async ([trouble, detail]) => {
     const { pid, ended } = start('system', { TROUBLE: trouble, NEVER_ENDS: '1' });
     await until('the failure', () => new TreeResults(tree).summarize([TROUBLED]).failures.length > 0);
     process.kill(-pid, 'SIGINT');
@@ -78,14 +78,14 @@ describe('the system tests', () => {
   it.for([
     ['a crash of vitest', 'kills vitest', 'sample.ts: vitest failed before this file had ended'],
     ['a failed clean-up', 'litters', 'FAIL clean-up: the tests may have left processes or files behind'],
-  ])('keep %s, although the rerun passes', async ([, trouble, line]) => {
+  ])('still reports %s in the first run, although all tests now pass', async ([, trouble, line]) => {
     expect((await run('system', { TROUBLE: trouble })).exitCode).toBe(1);
     const { printed, exitCode } = await run('system');
     expect(printed).toContain(`${line} (passed when it was run again)`);
     expect(exitCode).toBe(1);
   });
 
-  it('do not remember a skipped file as passed, even if skips are allowed', async () => {
+  it('does not count a skipped file as passed, even if skips were allowed', async () => {
     expect((await run('system', { TROUBLE: 'skips', [ALLOW_SKIPS]: '1' })).exitCode).toBe(0);
     const { printed, exitCode } = await run('system', { TROUBLE: 'skips' });
     expect(printed).toContain(`not run ${TROUBLED}: skipped: a program is missing`);

@@ -31,7 +31,7 @@ async function startLittering(timeoutMs: number) {
   return { exitCode, left, signalGroup: (signal: NodeJS.Signals) => process.kill(-Number(run.pid), signal) };
 }
 
-it('leaves nothing after a test has timed out, and ends no other process', async () => {
+it('"npm test" cleans up after a test that timed out, and kills no unrelated process', async () => {
   const bystander = spawn('sleep', ['600']);
   onTestFinished(() => void bystander.kill());
   const { exitCode, left } = await startLittering(1);
@@ -40,7 +40,7 @@ it('leaves nothing after a test has timed out, and ends no other process', async
   expect(await identifyProcess(Number(bystander.pid))).not.toBeNull();
 });
 
-it('leaves nothing after Ctrl-C', async () => {
+it('"npm test" leaves no process or file behind after Ctrl-C', async () => {
   const { exitCode, left, signalGroup } = await startLittering(60_000);
   expect(await left()).toHaveLength(5);
   signalGroup('SIGINT');
@@ -48,7 +48,7 @@ it('leaves nothing after Ctrl-C', async () => {
   expect(await left()).toEqual([]);
 });
 
-it('leaves nothing after it was killed', async () => {
+it('"npm test" leaves no process or file behind after SIGKILL', async () => {
   const { left, signalGroup } = await startLittering(60_000);
   signalGroup('SIGKILL');
   await expect.poll(left).toEqual([]);
@@ -57,7 +57,7 @@ it('leaves nothing after it was killed', async () => {
 it.for([
   { allowSkips: undefined, code: 1, count: '0 passed, 1 failed, 0 skipped' },
   { allowSkips: '1', code: 0, count: '0 passed, 0 failed, 1 skipped' },
-] as const)('ends with $code for a skip', async ({ allowSkips, code, count }) => {
+] as const)('a skipped test gives exit code $code (0 if skips are allowed)', async ({ allowSkips, code, count }) => {
   const { run, exitCode } = startRun(['skips'], allowSkips);
   const printed = await text(run.stdout);
   expect(printed).toContain('skipped 1: a program is missing');

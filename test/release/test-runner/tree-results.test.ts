@@ -1,4 +1,4 @@
-/** Which results count for a tree. */
+/** Which stored test results are still valid for a working tree. */
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -28,13 +28,13 @@ it.for<[string, () => void]>([
   ['a file is added', () => write('new', '')],
   ['a file is deleted', () => rmSync(join(tree, 'tracked'))],
   ['a file becomes executable', () => chmodSync(join(tree, 'tracked'), 0o755)],
-])('a pass no longer counts after %s', ([, change]) => {
+])('a stored test pass no longer counts after %s', ([, change]) => {
   open().add(PASS);
   change();
   expect(open().pending(['a'])).toEqual(['a']);
 });
 
-it('a pass counts after the files are added to git, and after an ignored file changes', () => {
+it('a stored test pass still counts after git add, and after an ignored file changes', () => {
   write('tracked', 'two');
   open().add(PASS);
   git('add', '.');
@@ -42,12 +42,12 @@ it('a pass counts after the files are added to git, and after an ignored file ch
   expect(open().pending(['a', 'b'])).toEqual(['b']);
 });
 
-it('a pass does not count under other settings of the tests', () => {
+it('a stored test pass does not count under other test settings', () => {
   open().add(PASS);
   expect(open({ SYNOD_CRASH_SECONDS: '600' }).pending(['a'])).toEqual(['a']);
 });
 
-it('a pass is not stored if the tree has changed during the run', () => {
+it('a test pass is not stored if the tree has changed during the run', () => {
   const results = open();
   write('tracked', 'two');
   results.add(PASS);
@@ -57,7 +57,7 @@ it('a pass is not stored if the tree has changed during the run', () => {
   expect(open().pending(['a'])).toEqual(['a']);
 });
 
-it('a failure is stored even if the tree has changed during the run', () => {
+it('a test failure is stored even if the tree has changed during the run', () => {
   const results = open();
   write('left by the test', '');
   results.add(FAILURE);
@@ -65,27 +65,27 @@ it('a failure is stored even if the tree has changed during the run', () => {
   expect(open().summarize(['a']).failures).toMatchObject([FAILURE]);
 });
 
-it('a failure counts for another run that has already begun', () => {
+it('a test failure also counts for a concurrent run that began before it', () => {
   const results = open();
   open().add(FAILURE);
   results.add(PASS);
   expect(results.summarize(['a']).failures).toMatchObject([FAILURE]);
 });
 
-it('nothing is stored without a repository', () => {
+it('no test result is stored outside a git repository', () => {
   rmSync(join(tree, '.git'), { recursive: true });
   open().add(PASS);
   expect(open().pending(['a'])).toEqual(['a']);
 });
 
-it('half a line, as after a power cut, loses no other result', () => {
+it('a torn line in the results file does not lose other results', () => {
   open().add(PASS);
   appendFileSync(open().path, '\n{"name":"b","outc');
   open().add({ ...PASS, name: 'c' });
   expect(open().pending(['a', 'b', 'c'])).toEqual(['b']);
 });
 
-it('forgetting the passes keeps the failures', () => {
+it('forgetting the stored test passes keeps the failures', () => {
   open().add(FAILURE, PASS);
   open().forgetPasses(['a']);
   expect(open().pending(['a'])).toEqual(['a']);

@@ -1,4 +1,4 @@
-/** The agent as the engine meets it; the node is the stand-in of test/fixtures, which has only the admin socket. */
+/** The agent's protocol, as the engine uses it. The node is a fake from test/fixtures, with only an admin socket. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -19,8 +19,8 @@ beforeEach(async () => {
 });
 afterEach(() => home.clear());
 
-describe('the channel', () => {
-  it('begins with hello and samples the host even where Synod has put nothing', async () => {
+describe('the agent', () => {
+  it('sends hello first, and samples the host even if no node is installed', async () => {
     const hello = agent.messages[0];
     expect(hello).toMatchObject({ kind: 'hello', protocolVersion: 1, pid: agent.process.pid });
     const sample = await until('a second sample', () => agent.messages.filter(({ kind }) => kind === 'sample')[1]);
@@ -32,7 +32,7 @@ describe('the channel', () => {
     expect(await agent.call('nodes', {})).toEqual({ nodes: [] });
   });
 
-  it('ends when its standard input ends, and its nodes live on', async () => {
+  it('exits when its standard input closes, and leaves its nodes running', async () => {
     home.addNode(nodeId);
     const { pid } = await agent.call('start', { nodeId });
     agent.end();
@@ -42,7 +42,7 @@ describe('the channel', () => {
     await until('figures by another agent', () => next.latest(nodeId)?.node?.pid === pid);
   });
 
-  it('ends at once even with a call under way, and the node is started all the same', async () => {
+  it('exits at once during a start call, and the node still starts', async () => {
     home.addNode(nodeId);
     agent.sendLine(JSON.stringify({ id: 1, call: 'start', params: { nodeId } }));
     await until('the supervisor', () => home.processes('supervise').length === 1);
@@ -51,7 +51,7 @@ describe('the channel', () => {
     await until('the node', () => home.processes('run').length === 1);
   });
 
-  it('survives garbage and says what is wrong with a request', async () => {
+  it('ignores garbage input, and says what is wrong with an invalid request', async () => {
     for (const line of ['', 'garbage', '[]', 'null', '{"id":"x"}', '\u0000\u0001']) agent.sendLine(line);
     expect(await agent.refusal('fly', {})).toEqual({ kind: 'badRequest', message: "there is no call 'fly'" });
     expect(await agent.refusal('toString', {})).toMatchObject({ kind: 'badRequest' });
@@ -61,13 +61,13 @@ describe('the channel', () => {
     expect(agent.stderr).toMatch(/ignored a line that is not a request/);
   });
 
-  it('closes on a line over 1 MiB', async () => {
+  it('exits on an input line over 1 MiB', async () => {
     agent.sendLine('x'.repeat((1 << 20) + 1));
     expect(await agent.exited).toBe(1);
     await until('its reason', () => agent.stderr.includes('a line is longer than 1048576 bytes'));
   });
 
-  it('drops samples, not replies, while nobody reads, and says how many', async () => {
+  it('drops samples but no replies while its output is not read, and logs how many', async () => {
     home.addNode(nodeId);
     await agent.call('start', { nodeId });
     writeFileSync(join(home.nodeDir(nodeId), nodeLayout.logFile), `${'x'.repeat(1000)}\n`.repeat(390));
@@ -79,14 +79,14 @@ describe('the channel', () => {
     await until('the count of dropped samples', () => /dropped \d+ samples/.test(agent.stderr));
   });
 
-  it('is unmoved by wrong options', async () => {
+  it('exits with code 2 on invalid options', async () => {
     const wrong = spawn(process.execPath, [standInRelease, 'agent', '--interval-ms', '1'], { stdio: 'ignore' });
     expect((await once(wrong, 'exit'))[0]).toBe(2);
   });
 });
 
-describe('nodes', () => {
-  it('pushes each event once, from the first on, and again after a restart', async () => {
+describe('the agent, for its nodes', () => {
+  it('forwards each event once, including the first one after a restart', async () => {
     home.addNode(nodeId);
     await agent.call('start', { nodeId });
     const boots = () => agent.messages.flatMap((message) => (message.kind === 'nodeEvents' ? [message.boot] : []));
@@ -99,7 +99,7 @@ describe('nodes', () => {
     expect(boots()).toHaveLength(2);
   });
 
-  it('has no figures of a node that is silent, and goes on sampling the others', async () => {
+  it('reports no metrics for an unresponsive node, and keeps sampling the others', async () => {
     home.addNode(nodeId, 'deaf');
     home.addNode('n-test0002');
     agent.sendLine(JSON.stringify({ id: 1000, call: 'start', params: { nodeId } }));
@@ -108,7 +108,7 @@ describe('nodes', () => {
     expect(agent.latest(nodeId)).toMatchObject({ service: { state: 'running' }, node: null });
   });
 
-  it.each(['kill', 'start', 'stop'] as const)('waits for a supervisor that is late, to %s a node', async (call) => {
+  it.each(['kill', 'start', 'stop'] as const)('waits for a slow supervisor when asked to %s a node', async (call) => {
     home.addNode(nodeId);
     await agent.call('start', { nodeId });
     const { pid } = home.recorded(nodeId, 'supervisor');
@@ -120,7 +120,7 @@ describe('nodes', () => {
     expect(await reply).toMatchObject({ ok: true });
   });
 
-  it('passes calls on to the node, and the node’s refusals back', async () => {
+  it('forwards calls to a node, and returns its refusals', async () => {
     home.addNode(nodeId);
     expect(await agent.refusal('listFaults', { nodeId })).toMatchObject({ kind: 'notRunning' });
     await agent.call('start', { nodeId });
@@ -135,7 +135,7 @@ describe('nodes', () => {
     });
   });
 
-  it('shows a folder that cannot be used, with the reason', async () => {
+  it('reports a node directory with an unusable configuration, with the reason', async () => {
     writeFileSync(join(home.addNode(nodeId), nodeLayout.config), '{"half');
     const { nodes } = await agent.call('nodes', {});
     expect(nodes).toMatchObject([
@@ -144,7 +144,7 @@ describe('nodes', () => {
     expect((await agent.refusal('start', { nodeId })).nextStep).toBe('provision the node again');
   });
 
-  it('says so when a socket path is too long for a unix socket', async () => {
+  it('reports a path that is too long for a unix socket', async () => {
     const nodeDir = home.addNode(nodeId);
     const config = JSON.parse(readFileSync(join(nodeDir, nodeLayout.config), 'utf8'));
     const adminSocket = `run/${'long'.repeat(20)}.sock`;
@@ -154,7 +154,7 @@ describe('nodes', () => {
     expect(refusal.message).toMatch(/at most 100/);
   });
 
-  it('refuses a folder that is a link, or is not the node’s own', async () => {
+  it('refuses a node directory that is a symlink or belongs to another node', async () => {
     const nodeDir = home.addNode(nodeId);
     const elsewhere = join(home.path, 'elsewhere');
     renameSync(nodeDir, elsewhere);

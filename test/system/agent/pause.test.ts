@@ -1,4 +1,4 @@
-/** A pause ends whatever happens to those who began it, and is healed whenever that is asked for. The node is the stand-in. */
+/** A pause fault ends even if the processes that began it die, and can always be healed. The node is a fake. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -25,7 +25,7 @@ afterEach(() => home.clear());
 const node = () => home.recorded(nodeId, 'node');
 const killHolder = () => process.kill(home.processes('pause')[0] as number, 'SIGKILL');
 
-it('is ended by the supervisor when its holder and the agent are killed', async () => {
+it('the supervisor resumes a paused node when the pause holder and the agent are killed', async () => {
   await agent.call('injectFault', { nodeId, lease });
   expect(isProcessSuspended(node())).toBe(true);
   agent.process.kill('SIGKILL');
@@ -36,7 +36,7 @@ it('is ended by the supervisor when its holder and the agent are killed', async 
   await until('a line in its log', () => readFileSync(log, 'utf8').includes('resumed the node'));
 });
 
-it('can be healed, and begun anew, when holder and supervisor are gone', async () => {
+it('a pause can be injected again and healed when its holder and the supervisor are gone', async () => {
   process.kill(home.recorded(nodeId, 'supervisor').pid, 'SIGKILL');
   await agent.call('injectFault', { nodeId, lease });
   killHolder();
@@ -49,7 +49,7 @@ it('can be healed, and begun anew, when holder and supervisor are gone', async (
   expect(isProcessSuspended(node())).toBe(false);
 });
 
-it('is healed although it has not begun yet', async () => {
+it('a pause is healed even if the heal arrives before the node is suspended', async () => {
   const begun = agent.request('injectFault', { nodeId, lease });
   expect(await agent.call('healFault', { nodeId, faultId })).toEqual({ healed: true });
   await begun;
@@ -57,7 +57,7 @@ it('is healed although it has not begun yet', async () => {
   expect(isProcessSuspended(node())).toBe(false);
 });
 
-it('is healed by another agent while its holder starts', async () => {
+it('a pause is healed by another agent while its holder process is still starting', async () => {
   const other = await home.agent();
   const begun = agent.request('injectFault', { nodeId, lease });
   await until('the holder', () => home.processes('pause').length === 1);
@@ -67,7 +67,7 @@ it('is healed by another agent while its holder starts', async () => {
   expect(isProcessSuspended(node())).toBe(false);
 });
 
-it('begins and ends although the supervisor answers nothing', async () => {
+it('a pause can be injected and healed while the supervisor is unresponsive', async () => {
   const supervisor = home.recorded(nodeId, 'supervisor').pid;
   process.kill(supervisor, 'SIGSTOP');
   try {
@@ -79,7 +79,7 @@ it('begins and ends although the supervisor answers nothing', async () => {
   }
 });
 
-it('is refused for a node that somebody else has stopped, with what to do', async () => {
+it('a pause is refused, with advice, for a node that another program has suspended', async () => {
   const { pid } = node();
   process.kill(pid, 'SIGSTOP');
   await until('the stop', () => isProcessSuspended(node()));

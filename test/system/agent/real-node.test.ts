@@ -1,4 +1,4 @@
-/** The shipped bundle on one host as provisioning leaves it: three real nodes of one cluster, their supervisors, one agent. */
+/** The shipped node program on one host: three real nodes of one cluster, their supervisors and one agent. */
 import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -103,7 +103,7 @@ function eventsOf(nodeId: string): NodeEvent[] {
   return agent.messages.flatMap((each) => (each.kind === 'nodeEvents' && each.nodeId === nodeId ? each.events : []));
 }
 
-it('starts three nodes at once, samples them and gives their events in order', async () => {
+it('the agent starts three nodes at once, samples them, and forwards their events in order', async () => {
   expect(agent.messages[0]).toMatchObject({ kind: 'hello', version: packageJson.version });
   const states = await Promise.all(nodeIds.map((nodeId) => agent.call('start', { nodeId })));
   expect(states.map(({ state }) => state)).toEqual(['running', 'running', 'running']);
@@ -116,7 +116,7 @@ it('starts three nodes at once, samples them and gives their events in order', a
   );
 });
 
-it('hands leadership over', async () => {
+it('the agent transfers leadership to the requested node', async () => {
   // On a very busy machine the lead may move by itself between the sample and the call: then the next one is asked.
   const target = await until('a hand-over', async () => {
     const { nodeId, memberSlot } = await until('a leader', leader);
@@ -129,7 +129,7 @@ it('hands leadership over', async () => {
   await until('the new leader in a sample', () => leader()?.memberSlot === target);
 });
 
-it('cuts a link, counts what it drops, and heals it', async () => {
+it('the agent cuts a link, counts the dropped messages, and heals it', async () => {
   const { nodeId, memberSlot } = await until('a leader', leader);
   const to = (memberSlot % nodeIds.length) + 1;
   const fault: FaultOf<'partition'> = { kind: 'partition', links: [{ from: memberSlot, to }] };
@@ -151,7 +151,7 @@ describe('a paused node', () => {
   const answers = (nodeId: string, pid: number) =>
     until(`process ${pid} of ${nodeId} answers`, () => figures(nodeId)?.pid === pid);
 
-  it('answers nothing, loses the lead, and goes on when it is healed', async () => {
+  it('stops responding, loses leadership, and resumes when it is healed', async () => {
     const { nodeId, pid } = await until('a leader', leader);
     const held = await pause(nodeId, 60_000);
     expect(held).toMatchObject({ fault: { kind: 'pause' }, droppedMessages: 0 });
@@ -171,7 +171,7 @@ describe('a paused node', () => {
     await until('the end of its holder', () => home.processes('pause').length === 0);
   });
 
-  it('goes on at the deadline when the agent was killed', async () => {
+  it('resumes at the deadline even if the agent was killed', async () => {
     const { nodeId, pid } = await until('a leader', leader);
     const other = await home.agent(bundle);
     const pausedAtMs = performance.now();
@@ -183,7 +183,7 @@ describe('a paused node', () => {
     expect(performance.now() - pausedAtMs).toBeGreaterThan(2000);
   });
 
-  it('goes on when its holder is asked to end, as by a shutdown of the host', async () => {
+  it('resumes when its pause holder gets SIGTERM, as in a host shutdown', async () => {
     const { nodeId, pid } = await until('a leader', leader);
     await pause(nodeId, 60_000);
     // Until then, the newest sample is from before the pause, and shows the node as answering.
@@ -193,7 +193,7 @@ describe('a paused node', () => {
     await answers(nodeId, pid);
   });
 
-  it('is restarted in an orderly way, or after a kill, and its holder ends', async () => {
+  it('can be restarted gracefully or killed, which also ends the pause', async () => {
     const { nodeId, pid } = await until('a leader', leader);
     await pause(nodeId, 60_000);
     const restarted = await agent.call('restart', { nodeId });
@@ -210,7 +210,7 @@ describe('a paused node', () => {
   });
 });
 
-it('has a killed leader back and level again', async () => {
+it('a killed leader is restarted by its supervisor and catches up', async () => {
   const before = await until('a leader', leader);
   // An earlier test may have killed the same node.
   const { restarts } = await until('its service', () => serviceOf(before));
@@ -225,7 +225,7 @@ it('has a killed leader back and level again', async () => {
   expect(service).toMatchObject({ state: 'running', restarts: restarts + 1 });
 });
 
-it('keeps a node through the death of its supervisor, and gives it a new one', async () => {
+it('a node keeps running when its supervisor is killed, and a start gives it a new one', async () => {
   const nodeId = nodeIds[0] as string;
   const { pid } = await until('its figures', () => figures(nodeId));
   process.kill(home.recorded(nodeId, 'supervisor').pid, 'SIGKILL');
@@ -233,7 +233,7 @@ it('keeps a node through the death of its supervisor, and gives it a new one', a
   expect(home.processes('run')).toHaveLength(3);
 });
 
-it('stops all, and leaves no process', async () => {
+it('stopping all nodes leaves no node or supervisor process', async () => {
   await Promise.all(nodeIds.map((nodeId) => agent.call('stop', { nodeId })));
   expect(home.processes('run').concat(home.processes('supervise'))).toEqual([]);
   const lines = (await agent.call('logTail', { nodeId: nodeIds[1] as string, lines: 20 })).lines;

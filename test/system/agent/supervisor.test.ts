@@ -1,4 +1,4 @@
-/** Agent and supervisor as real processes; the node is the stand-in of test/fixtures, which has only the admin socket. */
+/** The agent and the supervisor as real processes. The node is a fake from test/fixtures, with only an admin socket. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
@@ -33,7 +33,7 @@ function answeringPid(): number | undefined {
   return now?.node?.pid === now?.service.pid ? now?.node?.pid : undefined;
 }
 
-it('starts, restarts and stops a node, and leaves nothing running', async () => {
+it('the supervisor starts, restarts and stops a node, and leaves nothing running', async () => {
   const started = await agent.call('start', { nodeId });
   expect(started).toMatchObject({ state: 'running', restarts: 0, reason: null });
   expect(await agent.call('start', { nodeId })).toEqual(started);
@@ -60,7 +60,7 @@ function upgradeTo(release: string): void {
   writeFileSync(join(home.nodeDir(nodeId), nodeLayout.launch), JSON.stringify({ runtime: process.execPath, release }));
 }
 
-it('replaces the supervisor at the restart of an upgrade, and at no other', async () => {
+it('a restart replaces the supervisor only if the release has changed', async () => {
   await agent.call('start', { nodeId });
   const release = join(home.path, 'next.mjs');
   copyFileSync(standInRelease, release);
@@ -73,7 +73,7 @@ it('replaces the supervisor at the restart of an upgrade, and at no other', asyn
   expect(home.processes('supervise')).toEqual([supervisor.pid]);
 });
 
-it('keeps the node running if the supervisor of an upgrade cannot start, and restarts it at the next attempt', async () => {
+it('a node keeps running if an upgraded supervisor cannot start, and the next attempt restarts it', async () => {
   const { pid } = await agent.call('start', { nodeId });
   const release = join(home.path, 'broken.cjs');
   writeFileSync(release, 'process.exit(1)');
@@ -84,7 +84,7 @@ it('keeps the node running if the supervisor of an upgrade cannot start, and res
   expect((await agent.call('restart', { nodeId })).pid).not.toBe(pid);
 });
 
-it('passes the environment on to supervisor and node, but no secrets', async () => {
+it('the supervisor and the node inherit the environment, but no secrets', async () => {
   await agent.call('start', { nodeId });
   for (const which of ['supervisor', 'node'] as const) {
     const environment = readFileSync(`/proc/${home.recorded(nodeId, which).pid}/environ`, 'utf8').split('\0');
@@ -93,7 +93,7 @@ it('passes the environment on to supervisor and node, but no secrets', async () 
   }
 });
 
-it('starts a killed node again at once, whoever killed it', async () => {
+it('the supervisor restarts a killed node at once, whoever killed it', async () => {
   const { pid } = await agent.call('start', { nodeId });
   expect(await agent.call('kill', { nodeId })).toEqual({ killedPid: pid });
   const second = await until('another process', () => answeringPid() !== pid && answeringPid());
@@ -105,14 +105,14 @@ it('starts a killed node again at once, whoever killed it', async () => {
   expect((await agent.call('logTail', { nodeId, lines: 50 })).lines.join('\n')).toMatch(/terminated by SIGKILL/);
 });
 
-it('ends a node that ignores SIGTERM', async () => {
+it('the supervisor kills a node that ignores SIGTERM', async () => {
   home.behave(nodeId, 'stubborn');
   await agent.call('start', { nodeId });
   expect(await agent.call('stop', { nodeId })).toMatchObject({ state: 'stopped' });
   expect(home.processes()).toEqual([]);
 });
 
-it('says why a node ends again and again, does not wait for it for ever, and goes on starting it', async () => {
+it('the supervisor reports a crash loop with its cause, and keeps retrying until the node starts', async () => {
   home.behave(nodeId, 'exit 77');
   const refusal = await agent.refusal('start', { nodeId });
   expect(refusal.kind).toBe('failed');
@@ -132,14 +132,14 @@ it('says why a node ends again and again, does not wait for it for ever, and goe
   expect(agent.latest(nodeId)?.service).toMatchObject({ state: 'running', reason: null });
 }, 40_000);
 
-it('starts a failing node at once when asked to', async () => {
+it('a start request skips the back-off of a crash-looping node', async () => {
   home.behave(nodeId, 'exit 77');
   await agent.refusal('start', { nodeId });
   home.behave(nodeId, '');
   expect(await agent.call('start', { nodeId })).toMatchObject({ state: 'running', restarts: 0, reason: null });
 }, 40_000);
 
-it('starts a node again that was killed from outside more often than a crash loop is long', async () => {
+it('the supervisor restarts a node after each of seven external kills in a row', async () => {
   await agent.call('start', { nodeId });
   let last: number | undefined;
   for (let kills = 0; kills < 7; kills++) {
@@ -149,7 +149,7 @@ it('starts a node again that was killed from outside more often than a crash loo
   await until('an eighth process', () => answeringPid() !== last && answeringPid());
 }, 60_000);
 
-it('does not start a node again that calls its configuration bad', async () => {
+it('the supervisor does not restart a node that exits with a bad configuration', async () => {
   home.behave(nodeId, 'exit 2');
   const refusal = await agent.refusal('start', { nodeId });
   expect(refusal.message).toMatch(/exited with code 2 \(badConfig\), which means that a restart cannot help/);
@@ -159,7 +159,7 @@ it('does not start a node again that calls its configuration bad', async () => {
   expect(lines.filter((line) => line.includes('"name":"stand-in"') && line.includes('behaviour'))).toHaveLength(1);
 });
 
-it('says so when the runtime is not there, and reads the launch file anew at each start', async () => {
+it('the supervisor reports a missing runtime, and rereads the launch file at each start', async () => {
   const launchPath = join(home.nodeDir(nodeId), nodeLayout.launch);
   const launch = readFileSync(launchPath, 'utf8');
   writeFileSync(launchPath, JSON.stringify({ runtime: '/nowhere/node', release: '/nowhere/synod-node.cjs' }));
@@ -168,7 +168,7 @@ it('says so when the runtime is not there, and reads the launch file anew at eac
   await agent.call('start', { nodeId });
 });
 
-it('survives the death of its supervisor and is watched by the next one: never two nodes', async () => {
+it('a new supervisor adopts the node of a killed one, and never starts a second', async () => {
   const { pid } = await agent.call('start', { nodeId });
   process.kill(home.recorded(nodeId, 'supervisor').pid, 'SIGKILL');
   const orphan = await until('the loss in a sample', () => {
@@ -185,7 +185,7 @@ it('survives the death of its supervisor and is watched by the next one: never t
   expect(home.processes('run')).toHaveLength(1);
 });
 
-it('finds a node by its command line when the note of its pid is missing', async () => {
+it('the supervisor finds a running node by its command line if its pid file is damaged', async () => {
   const { pid } = await agent.call('start', { nodeId });
   process.kill(home.recorded(nodeId, 'supervisor').pid, 'SIGKILL');
   writeFileSync(join(home.nodeDir(nodeId), nodeLayout.nodePid), 'torn');
@@ -193,7 +193,7 @@ it('finds a node by its command line when the note of its pid is missing', async
   expect(home.processes('run')).toEqual([pid]);
 });
 
-it('answers nothing before it knows which node runs: a stop at its first moment ends that node', async () => {
+it('a stop that reaches a supervisor during its start-up still stops the running node', async () => {
   const { pid } = await agent.call('start', { nodeId });
   process.kill(home.recorded(nodeId, 'supervisor').pid, 'SIGKILL');
   // Without the note of its pid the node is found by a search, which takes a while.
@@ -211,14 +211,14 @@ it('answers nothing before it knows which node runs: a stop at its first moment 
   expect(home.processes()).toEqual([]);
 });
 
-it('stops a node that has lost its supervisor', async () => {
+it('the agent stops a node whose supervisor was killed', async () => {
   await agent.call('start', { nodeId });
   process.kill(home.recorded(nodeId, 'supervisor').pid, 'SIGKILL');
   expect(await agent.call('stop', { nodeId })).toMatchObject({ state: 'stopped', reason: null });
   expect(home.processes()).toEqual([]);
 });
 
-it('tells a node that was never stopped but is gone from a stopped one', async () => {
+it('a node that was killed together with its supervisor is reported as failed, not stopped', async () => {
   await agent.call('start', { nodeId });
   const [supervisor, node] = [home.recorded(nodeId, 'supervisor'), home.recorded(nodeId, 'node')];
   process.kill(supervisor.pid, 'SIGKILL');
@@ -230,14 +230,14 @@ it('tells a node that was never stopped but is gone from a stopped one', async (
   ]);
 });
 
-it('does not call a supervisor killed that runs, but does not listen yet', async () => {
+it('a supervisor that runs but does not listen yet is not reported as killed', async () => {
   // This process stands in for a supervisor that has recorded its pid and still searches for its node.
   const self = identifyProcess(process.pid) as ProcessIdentity;
   writePidFile(home.nodeDir(nodeId), 'supervisor', self);
   expect((await agent.call('nodes', {})).nodes).toMatchObject([{ state: 'stopped', reason: null }]);
 });
 
-it('lets one supervisor win when several agents start one node', async () => {
+it('concurrent starts by several agents result in one supervisor and one node', async () => {
   const others = await Promise.all([home.agent(), home.agent()]);
   const states = await Promise.all([agent, ...others].map((each) => each.call('start', { nodeId })));
   expect(new Set(states.map(({ pid }) => pid)).size).toBe(1);

@@ -33,7 +33,7 @@ afterAll(async () => {
   rmSync(place, { recursive: true });
 }, 60_000);
 
-test('saves nothing without consent', LONG, async () => {
+test('"configure --apply" saves no setting if the restart is not confirmed', LONG, async () => {
   expect(await run('cluster configure orders --backup-every 1h --apply', 2)).toMatchObject({
     plan: { settingChanges: ['backup-every: 6h -> 1h'] },
   });
@@ -45,7 +45,7 @@ test('saves nothing without consent', LONG, async () => {
   expect(await newest(1)).toMatchObject([{ title: 'Create orders', why: 'first' }]);
 });
 
-test('asks once at a terminal, and records the old and the new value', LONG, async () => {
+test('"configure --apply" asks once at a terminal, and audits the old and the new value', LONG, async () => {
   const changing = atTerminal('cluster configure orders --backup-every 1h --apply --why hourly');
   await changing.answer(QUESTION, 'yes\r');
   const { code, shown } = await changing.ended;
@@ -58,7 +58,7 @@ test('asks once at a terminal, and records the old and the new value', LONG, asy
   ]);
 });
 
-test('applies the backup interval only in a command of its own', LONG, async () => {
+test('the backup interval cannot be applied together with other backup settings', LONG, async () => {
   await run('backup configure orders --backup-every 2h --keep 3d --apply --yes', 2);
   await run('backup configure orders --keep 3d');
   await run('backup configure orders --backup-every 2h --apply --yes');
@@ -70,7 +70,7 @@ test('applies the backup interval only in a command of its own', LONG, async () 
   ]);
 });
 
-test('records an apply that Ctrl-C has stopped as cancelled', LONG, async () => {
+test('an apply that is stopped with Ctrl-C is audited as cancelled', LONG, async () => {
   await run('cluster configure orders --heartbeat 60');
   const applying = atTerminal('cluster apply orders');
   await applying.answer(QUESTION, 'yes\r');

@@ -1,4 +1,6 @@
-/** The command line, mostly without a running engine: then each command is an engine of its own, and the state folder is all they share. */
+/**
+ * The command line, mostly without a running engine: each command starts its own, and they share the state directory.
+ */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +12,7 @@ import { until } from '../../fixtures/until.ts';
 import { CTRL_D, noTerminals, synodAtTerminal } from './at-terminal.ts';
 import { commandsIn, isBuilt, root, startSynod } from '../../fixtures/cli/synod.ts';
 
-describe.skipIf(!isBuilt)('synod, one command after another', () => {
+describe.skipIf(!isBuilt)('the synod command line', () => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-cli-'));
   const stateDir = join(folder, 'state');
 
@@ -48,7 +50,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     rmSync(folder, { recursive: true });
   }, 60_000);
 
-  it('makes hosts and a cluster on them', async () => {
+  it('creates lab hosts and a cluster on them', async () => {
     await succeeds('lab', 'up', '--hosts', '3');
     expect((await succeeds('host', 'list'))['hosts']).toHaveLength(3);
     // The limit on a sync follows from the timeout, and other tests write to the same disk.
@@ -57,14 +59,14 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     expect(created['endpoints']).toHaveLength(3);
   }, 90_000);
 
-  it('finds everything done the second time', async () => {
+  it('changes nothing when the cluster is created a second time', async () => {
     const { code, said } = await synod('cluster', 'create', 'orders', '--hosts', 'host-1,host-2,host-3');
     expect(code, said).toBe(0);
     expect(said).toMatch(/Runtime: unchanged/);
     expect(said).not.toMatch(/(Runtime|Node program|Certificates|Configuration|Start node): succeeded/);
   }, 60_000);
 
-  it('moves the leader, kills it, cuts it off and heals', async () => {
+  it('fails over, kills and isolates the leader, and heals the fault', async () => {
     const first = leaderOf(await status());
     const target = first === 'node-1' ? 'node-2' : 'node-1';
     // A leader whose disk hangs for a second hands over by itself, and all hosts here share one with other tests.
@@ -84,7 +86,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     expect((await status()).nodes.every((node) => ['leader', 'follower'].includes(node.condition))).toBe(true);
   }, 90_000);
 
-  it('slows the links of a named partition', async () => {
+  it('injects slow links in the shape of a named partition', async () => {
     await openConsole();
     await succeeds('fault', 'inject', 'slow-links', '--partition', 'chain', '--delay', '5', '--yes');
     const [slow] = (await succeeds('fault', 'list'))['faults'] as unknown[];
@@ -92,7 +94,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     await succeeds('fault', 'heal');
   }, 90_000);
 
-  it('waits for hosts that are slow, and says for which', async () => {
+  it('waits for slow hosts, and names them', async () => {
     const { serverPid } = await labStatus(labRootFor(stateDir));
     process.kill(serverPid as number, 'SIGSTOP');
     const command = startSynod(['--state', stateDir, 'cluster', 'status', 'orders', '--exit-code']);
@@ -102,7 +104,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     expect(await command.exited, command.said()).toBe(0);
   }, 60_000);
 
-  it('writes, reads and deletes a key, and overwrites only what was seen', async () => {
+  it('writes, reads and deletes a key, and overwrites it only at the revision given by --seen', async () => {
     const written = await succeeds('kv', 'put', 'config/motd', 'hello', '--why', 'ticket 4711');
     await openConsole();
     const revision = Number(written['revision']);
@@ -132,7 +134,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
   }, 60_000);
 
   it.skipIf(noTerminals !== '')(
-    'takes a value that is typed without its last Enter',
+    'accepts a value typed at a terminal, without its final newline',
     async () => {
       const putting = synodAtTerminal(['--state', stateDir, 'kv', 'put', 'typed'], {});
       await putting.answer('Type the value of typed', `100\n${CTRL_D}`);
@@ -144,7 +146,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     60_000,
   );
 
-  it('stops a node, says so at once, has nothing to do the second time, and starts it', async () => {
+  it('stops a node, shows it as stopped at once, ignores a second stop, and starts it', async () => {
     await succeeds('node', 'stop', 'node-3');
     expect((await status()).nodes.find((node) => node.name === 'node-3')?.condition).toBe('stopped');
     expect((await synod('cluster', 'status', '--exit-code')).code).toBe(3);
@@ -161,7 +163,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     expect(lines).toHaveLength(5);
   }, 60_000);
 
-  it('follows a cluster while others work on it, and tells by exit code that writes have stopped', async () => {
+  it('watches the status during other commands, and has an exit code for stopped writes', async () => {
     const watching = startSynod(['--state', stateDir, 'cluster', 'status', 'orders', '--watch']);
     let told = '';
     watching.process.stdout?.on('data', (text: Buffer) => (told += text));
@@ -183,7 +185,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     await succeeds('node', 'start', 'node-2');
   }, 90_000);
 
-  it('follows by an open console, too, and says in plain words that this has ended', async () => {
+  it('watches the status through a running console, and reports when that console stops', async () => {
     const serving = startSynod(['--state', stateDir, '--json', 'serve']);
     await serving.firstObject;
     const watch = async () => {
@@ -201,7 +203,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     await serving.exited;
   }, 60_000);
 
-  it('says at Ctrl-C what becomes of an operation, and how to go on', async () => {
+  it('says at Ctrl-C whether an operation has stopped or continues, and what to run next', async () => {
     const interrupted = async () => {
       const restarting = startSynod(['--state', stateDir, '--json', 'cluster', 'restart', 'orders']);
       await until('the first step', () => restarting.said().includes('Lock: succeeded'), 30_000);
@@ -230,7 +232,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     await succeeds('cluster', 'restart', 'orders');
   }, 90_000);
 
-  it('tells wrong use from failure, and names what there is', async () => {
+  it('distinguishes usage errors from failures by exit code, and lists valid choices', async () => {
     await openConsole();
     for (const args of [
       ['cluster', 'destroy', 'orders'],
@@ -277,7 +279,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     expect((await succeeds('host', 'list'))['hosts']).toHaveLength(3);
   }, 90_000);
 
-  it('answers with an object whatever it is asked', async () => {
+  it('prints a JSON object with --json, even for help and the version', async () => {
     const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string };
     expect(await succeeds('--version')).toMatchObject({ text: version });
     expect(await succeeds('cluster', 'remove-node', '--help')).toMatchObject({
@@ -288,7 +290,7 @@ describe.skipIf(!isBuilt)('synod, one command after another', () => {
     expect((await synod('help', 'everything')).code).toBe(2);
   }, 30_000);
 
-  it('takes a node out with its data for --yes, and for no wrong name', async () => {
+  it('removes a node with --yes, but not if --confirm names another node', async () => {
     const remove = ['cluster', 'remove-node', 'orders', 'node-3'];
     const shown = await synod(...remove);
     expect(shown).toMatchObject({ code: 2, result: { ok: true }, said: expect.stringMatching(/node-3 --yes$/m) });

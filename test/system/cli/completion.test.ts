@@ -55,7 +55,7 @@ describe.runIf(noTerminals === '')('the Tab key', () => {
   afterAll(() => rmSync(folder, { recursive: true }));
 
   it.for(['bash', 'zsh', 'fish'] as const)(
-    'completes words, options and their values in %s',
+    'completes commands, options and their values in %s',
     { timeout: 60_000 },
     async (shell, { skip }) => {
       if (spawnSync(shell, ['--version']).status !== 0) return skip(`skipped: no ${shell} here`);

@@ -10,7 +10,7 @@ import { commandsIn } from '../../fixtures/cli/synod.ts';
 
 it.for(noTerminals === '' ? [] : [noTerminals])('skipped: %s', (_reason, { skip }) => skip());
 
-describe.runIf(noTerminals === '')('what stops writes or deletes data', { timeout: 60_000 }, () => {
+describe.runIf(noTerminals === '')('confirmation of risky commands', { timeout: 60_000 }, () => {
   let place: string;
   let commands: ReturnType<typeof commandsIn>;
   const environment = { SSH_AUTH_SOCK: '', DBUS_SESSION_BUS_ADDRESS: '' };
@@ -98,7 +98,7 @@ describe.runIf(noTerminals === '')('what stops writes or deletes data', { timeou
     });
   }, 180_000);
 
-  it('move-node with --yes alone changes nothing if writes would stop, and advises a command that works', async () => {
+  it('move-node with only --yes changes nothing if writes would stop, and advises a command that works', async () => {
     const folder = join(place, 'moved');
     mkdirSync(folder);
     const move = ['cluster', 'move-node', 'orders', 'node-1', '--data-dir', folder, '--yes'];
@@ -109,7 +109,7 @@ describe.runIf(noTerminals === '')('what stops writes or deletes data', { timeou
     expect(readdirSync(folder)).not.toEqual([]);
   }, 120_000);
 
-  it('--authority pauses with both CAs, a renewal keeps the pause, and only a confirmed --finish ends it', async () => {
+  it('a CA rotation pauses with both CAs, also through a renewal, until a confirmed --finish', async () => {
     const stateAfter = async (...options: string[]) => {
       const { code } = await run('cluster', 'rotate-certificates', 'orders', ...options);
       const { clusters } = (await run('cluster', 'status', 'orders')).result as { clusters: ClusterView[] };

@@ -73,7 +73,7 @@ it('the help of a command loads neither the engine, nor the schemas, nor the cod
   for (const name of ['crypto', 'tls', 'http', 'child_process', 'sqlite']) expect(counts.builtins).not.toContain(name);
 });
 
-describe('with two clusters', () => {
+describe('the SSH connections and loaded code with two clusters', () => {
   const synod = commandsIn(folder);
   let hosts: { name: string; address: string; port: number }[] = [];
   const sshTo = ({ connections }: Counts) =>
@@ -103,7 +103,7 @@ describe('with two clusters', () => {
     'cluster plan a',
     'node restart node-1 --cluster a --yes',
     'host maintenance exit host-1',
-  ])('%s connects once, to the host of that cluster', async (line) => {
+  ])('"%s" connects once, to the host of that cluster', async (line) => {
     expect(sshTo(await run(line))).toEqual(['host-1']);
   });
 
@@ -114,7 +114,7 @@ describe('with two clusters', () => {
   });
 
   it.for(['status b', 'history status'])(
-    '%s makes the engine of another command connect to more hosts',
+    '"%s" makes the engine of another command connect to more hosts',
     async (line) => {
       const first = start('status a --watch');
       await first.firstObject;
@@ -124,7 +124,7 @@ describe('with two clusters', () => {
     },
   );
 
-  it("beside a console, a command loads little, and says nothing about another cluster's dead host", async () => {
+  it("a command that uses a running console loads little, and ignores another cluster's dead host", async () => {
     const { address } = hosts[1]!;
     const dead = createServer((socket) => socket.destroy()).listen(0, address);
     onTestFinished(() => void dead.close());

@@ -41,7 +41,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-it('names the missing revisions while the share is away, and takes a backup if the archive has lost its files', async () => {
+it('destroy lists unarchived revisions if the destination is gone, and backs up if it is empty', async () => {
   const store = await createWithArchive('orders', 'host-1,host-2,host-3');
   renameSync(store, `${store}.away`);
   await put('first');
@@ -55,7 +55,7 @@ it('names the missing revisions while the share is away, and takes a backup if t
   expect(await restorableRevision(store)).toBe(last);
 });
 
-it('knows the last revision of a stopped cluster, and leaves it stopped', async () => {
+it('destroy refuses a stopped cluster whose last revision is not archived', async () => {
   const store = await createWithArchive('stopped', 'host-1');
   renameSync(store, `${store}.away`);
   writeFileSync(store, 'not a directory');
@@ -71,7 +71,7 @@ it('knows the last revision of a stopped cluster, and leaves it stopped', async 
   expect(await restorableRevision(store)).toBe(last);
 });
 
-it('leaves a backup that can be restored, although the earlier backups are damaged', async () => {
+it('destroy leaves a restorable backup even if the earlier backups are damaged', async () => {
   const store = await createWithArchive('damaged', 'host-1');
   await put('last');
   for (const file of globSync('*.backup', { cwd: store })) truncateSync(join(store, file), 600);
@@ -81,7 +81,7 @@ it('leaves a backup that can be restored, although the earlier backups are damag
   await synod('cluster destroy back --confirm back');
 });
 
-it('does not check a cluster that has backups but archives no log', async () => {
+it('destroy skips the archive check for a cluster that has backups but archives no log', async () => {
   const store = join(folder, 'plain');
   mkdirSync(store);
   await synod('cluster create plain --hosts host-1 --record-changes off');
@@ -91,7 +91,7 @@ it('does not check a cluster that has backups but archives no log', async () => 
   expect(await synod('cluster destroy plain --confirm plain')).not.toContain('Check the archive');
 });
 
-it('destroys a cluster whose share is gone if the loss is accepted, and says what is lost', async () => {
+it('destroy with --accept-loss works without the backup destination, and says what is lost', async () => {
   rmSync(await createWithArchive('lost', 'host-1'), { recursive: true });
   const last = await put('last');
   expect(await synod('cluster destroy lost --confirm lost --accept-loss')).toMatch(

@@ -1,4 +1,4 @@
-/** Imported hosts behind a jump host of which no key is known: each command that is advised is run as it stands. */
+/** Imports hosts behind a jump host whose key is unknown. Each advised command is run exactly as printed. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -43,7 +43,7 @@ function advised({ nextStep }: Failure): string[] {
 }
 
 it.skipIf(!isBuilt)(
-  'names whose key it is, and the advised commands end with the host in the fleet',
+  'an import names the jump host with the unknown key, and the advised commands add the host',
   async () => {
     const { ok, results } = await synod('host', 'import', '--all');
     const first = results?.find(({ alias }) => alias === 'behind')?.failure;
@@ -60,7 +60,7 @@ it.skipIf(!isBuilt)(
 );
 
 it.skipIf(!isBuilt)(
-  'does the same for a group of an Ansible inventory, and adds no host twice',
+  'an Ansible import names the jump host with the unknown key, and adds no host twice',
   async () => {
     rmSync(join(folder, '.ssh/config'));
     const inventory = join(folder, 'hosts.ini');

@@ -1,4 +1,4 @@
-/** `--yes` refuses no client that works, and all nodes have the same settings. etcdctl is the client. */
+/** `--yes` alone never locks out a working client, and all nodes have the same settings. etcdctl is the client. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -43,7 +43,7 @@ describe.skipIf(!isBuilt || !hasEtcdctl)('with only --yes (needs etcdctl)', { ti
     rmSync(folder, { recursive: true });
   }, 60_000);
 
-  it('a node that is added gets no setting that was only saved', async () => {
+  it('a new node does not get a setting that was saved but not applied', async () => {
     await synod('cluster configure orders --max-request-bytes 1MiB');
     await synod('cluster add-node orders host-3 --yes');
     await synod('cluster abandon orders --yes');
@@ -68,7 +68,7 @@ describe.skipIf(!isBuilt || !hasEtcdctl)('with only --yes (needs etcdctl)', { ti
     expect(await status()).not.toContain('settingsDiffer');
   });
 
-  it('a change of users is refused only if it takes access from a client, which may be an idle watcher', async () => {
+  it('a user change is refused only if it takes access from a client, even an idle watcher', async () => {
     await synod('auth role add app --yes');
     await synod('auth role grant-permission app readwrite feed/ --prefix --yes');
     await synod('auth user add operator --role app --yes');
@@ -92,7 +92,7 @@ describe.skipIf(!isBuilt || !hasEtcdctl)('with only --yes (needs etcdctl)', { ti
     await synod('auth user delete watcher --yes --refuse-clients');
   });
 
-  it('a permission is in use if a transaction has any key in it, and not if only a neighbouring folder is used', async () => {
+  it('revoking a permission is refused only if a transaction has used one of its keys', async () => {
     for (const folder of ['first', 'second', 'unused'])
       await synod(`auth role grant-permission app readwrite a/b/${folder}/ --prefix --yes`);
     // The operator has written keys outside any folder, which counts as a use of every permission.

@@ -1,4 +1,4 @@
-/** The console and the command on a host share one turn. These hosts are this computer: never ask for their reboot. */
+/** The console and the on-host command share one maintenance lock. These hosts are this computer: never reboot them. */
 import { spawnSync } from 'node:child_process';
 import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,7 @@ import { localMachineIdentity } from '../../../electron/engine/state/computer/id
 import { until } from '../../fixtures/until.ts';
 import { commandsIn } from '../../fixtures/cli/synod.ts';
 
-test('this computer, seen as a host, has the identity that a reboot refuses', () => {
+test("this computer's identity matches its host facts, so that a reboot can refuse it", () => {
   const { stdout } = spawnSync('/bin/sh', { input: hostFactsScript({ address: '127.0.0.1' }, null), encoding: 'utf8' });
   const { place, facts } = parseHostFacts(stdout, { host: 'here', nowUnixMs: 0 });
   expect(place.bootId).not.toBeNull();
@@ -23,7 +23,7 @@ test('this computer, seen as a host, has the identity that a reboot refuses', ()
   });
 });
 
-test('one host at a time is in maintenance, whoever asks', { timeout: 240_000 }, async () => {
+test('one host at a time is in maintenance, by console or on-host command', { timeout: 240_000 }, async () => {
   const place = mkdtempSync(join(tmpdir(), 'sy-mnt-'));
   const commands = commandsIn(place);
   const run = async (line: string, code = 0) => {

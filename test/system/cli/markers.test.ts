@@ -215,7 +215,7 @@ async function searchBackups(site: MarkedSite, s3: StrictS3): Promise<void> {
   expect.soft(Buffer.concat(decrypted).includes(late), 'the archive has the last write').toBe(true);
 }
 
-it('the search finds a marker at any offset of a compressed or encoded text, and nothing in another text', () => {
+it('the marker search finds a marker at any offset of compressed or encoded text, and no other', () => {
   const marker = 'zqcontrolvalue';
   const encoded = ['', 'a', 'ab'].flatMap((before) => {
     const bytes = Buffer.from(`${before}${marker}!`);
@@ -225,7 +225,7 @@ it('the search finds a marker at any offset of a compressed or encoded text, and
 });
 
 it.runIf(hasAge && hasEtcd && hasEtcdctl && hasReceivers)(
-  'nothing that leaves a cluster with encrypted backups holds a marker that it is not meant for',
+  'no file or message from a cluster with encrypted backups leaks a value, key name or secret',
   { timeout: 900_000 },
   async () => {
     const site = new MarkedSite(HOSTS);

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { isBuilt, startSynod } from '../../fixtures/cli/synod.ts';
 
 describe.skipIf(!isBuilt)('synod demo', () => {
-  it('says what is wrong with its options and exits with 2', async () => {
+  it('reports invalid options and exits with code 2', async () => {
     const wrong = [
       ['demo', '--nodes', 'many'],
       ['demo', '--once', '--nodes', '2'],

@@ -27,7 +27,7 @@ const mayBecomeUser =
 
 if (!mayBecomeUser) it('skipped: needs root, and a checkout that other users can read', ({ skip }) => skip());
 
-describe.runIf(mayBecomeUser)("root in another user's state directory", { timeout: 60_000 }, () => {
+describe.runIf(mayBecomeUser)("a command run by root on another user's state directory", { timeout: 60_000 }, () => {
   let folder = '';
   let home = '';
   let state = '';
@@ -56,7 +56,7 @@ describe.runIf(mayBecomeUser)("root in another user's state directory", { timeou
     lchownSync(path, USER, USER);
   }
 
-  it('imports a key that only root can read, and the user can then use it', () => {
+  it('imports a CA key that only root can read, and the user can then use it', () => {
     const company = new Company(join(folder, 'ca')).make('root').make('own', { by: 'root' });
     chmodSync(join(folder, 'ca'), 0o700);
     const files = ['own.pem', 'own.key', 'root.pem'].map((file) => company.path(file));
@@ -84,7 +84,7 @@ describe.runIf(mayBecomeUser)("root in another user's state directory", { timeou
     }
   });
 
-  it("keeps only the user's own paths and the neutral variables of root's environment", () => {
+  it("keeps only the user's own paths and harmless variables from root's environment", () => {
     const owner = JSON.stringify(join(root, 'electron/cli/starting/state-owner.ts'));
     const program = `(await import(${owner})).becomeOwnerOfStateDir(process.argv[1]); console.log(JSON.stringify(process.env))`;
     const env = { LANG: 'C', TOKEN: 'secret', TMPDIR: folder, SSH_AUTH_SOCK: folder, HOME: home };
@@ -103,7 +103,7 @@ describe.runIf(mayBecomeUser)("root in another user's state directory", { timeou
     expect(notOfUser()).toEqual([]);
   });
 
-  it("does not write to a file of root's through a link in the directory", () => {
+  it('does not write to a root-owned file through a symlink in the directory', () => {
     writeFileSync(join(folder, 'private'), 'unchanged', { mode: 0o600 });
     plantLink(join(state, 'engine.json'), join(folder, 'private'));
     const { code, said } = synod(['--state', state, 'ca', 'list']);
@@ -112,7 +112,7 @@ describe.runIf(mayBecomeUser)("root in another user's state directory", { timeou
   });
 
   it.for(['link', 'link/below', '../link-of-root'])(
-    "does not follow the user's link to root's directory: %s",
+    "does not follow the user's symlink to a root-owned directory: %s",
     (path) => {
       const target = join(folder, 'of-root');
       mkdirSync(join(target, 'below'), { recursive: true });
@@ -123,7 +123,7 @@ describe.runIf(mayBecomeUser)("root in another user's state directory", { timeou
     },
   );
 
-  it("refuses a fleet of root's there, and its advice works", () => {
+  it('refuses a root-owned fleet database, and advises a chown that works', () => {
     writeFileSync(join(state, 'fleet.db'), '', { mode: 0o600 });
     const { code, said } = synod(['--state', state, 'ca', 'list']);
     expect([code, readdirSync(state)]).toEqual([1, ['fleet.db']]);

@@ -1,4 +1,4 @@
-/** What a person at a terminal sees besides answers and questions. */
+/** Log lines, terminal control codes, and errors of a command's input and output. */
 import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,7 @@ import { Company } from '../../fixtures/company-ca.ts';
 import { CTRL_D, noTerminals, synodAtTerminal } from './at-terminal.ts';
 import { isBuilt, root } from '../../fixtures/cli/synod.ts';
 
-it('is told in a line what is logged', () => {
+it('a log entry is printed as one line with its host and cause', () => {
   const line = { level: 40, time: 1, host: 'db1', failure: 'it said nothing for 10 s', msg: 'agent lost' };
   expect(formatLogLine(JSON.stringify(line))).toBe('synod: db1: agent lost: it said nothing for 10 s');
 });
@@ -30,7 +30,7 @@ describe.runIf(noTerminals === '')('at a terminal', () => {
   it.each([
     ['xterm', true],
     ['dumb', false],
-  ])('TERM=%s: cursor codes are %s', async (TERM, hasCodes) => {
+  ])('with TERM=%s, cursor codes are printed: %s', async (TERM, hasCodes) => {
     const path = JSON.stringify(fileURLToPath(new URL('../../../electron/cli/printing/output.ts', import.meta.url)));
     const program = `import { print, showProgressLines } from ${path}; showProgressLines(['working']); print('done');`;
     const words = [process.execPath, '--input-type=module-typescript', '-e', program];
@@ -42,7 +42,7 @@ describe.runIf(noTerminals === '')('at a terminal', () => {
   it.each([
     ['', true],
     ['1', false],
-  ])('NO_COLOR=%j: colours are %s', async (value, isColoured) => {
+  ])('with NO_COLOR=%j, colours are printed: %s', async (value, isColoured) => {
     const path = (name: string) =>
       JSON.stringify(fileURLToPath(new URL(`../../../electron/cli/printing/${name}`, import.meta.url)));
     const program = `import { print } from ${path('output.ts')}; import { formatGrid } from ${path('table.ts')}; print(formatGrid(['state'], [['failed']]));`;
@@ -56,7 +56,7 @@ describe.runIf(noTerminals === '')('at a terminal', () => {
 });
 
 describe.runIf(isBuilt && process.platform !== 'win32')(
-  'a command whose words go nowhere, or that has no place',
+  'a command with unusual arguments, outputs or state directories',
   () => {
     const folder = mkdtempSync(join(tmpdir(), 'sy-out-'));
     afterAll(() => rmSync(folder, { recursive: true }));
@@ -78,17 +78,17 @@ describe.runIf(isBuilt && process.platform !== 'win32')(
       expect(code).toBe(2);
     });
 
-    it('ends following when the reader has left', async () => {
+    it('stops watching when the reader of its stdout closes the pipe', async () => {
       const watching = await inShell('"$@" | head -c 5', '--json', 'cluster', 'status', '--watch');
       expect(watching).toEqual({ code: 0, said: '{"ok"' });
     }, 60_000);
 
-    it('comes to its end when the reader of stderr has left', async () => {
+    it('keeps its exit code when the reader of its stderr closes the pipe', async () => {
       const told = await inShell('{ { "$@"; echo "ended $?" >&3; } 2>&1 | true; } 3>&1', 'cluster', 'status', 'none');
       expect(told).toEqual({ code: 0, said: 'ended 2\n' });
     }, 60_000);
 
-    it('says that a state folder is not there, and makes none but for what begins a fleet', async () => {
+    it('reports a missing state directory, and creates it only if the command needs one', async () => {
       const typo = join(folder, 'typo');
       const listed = await inShell('"$@"', '--state', typo, '--json', 'cluster', 'list');
       expect(listed).toEqual({
@@ -102,7 +102,7 @@ describe.runIf(isBuilt && process.platform !== 'win32')(
       expect(existsSync(typo)).toBe(true);
     }, 60_000);
 
-    it('keeps the key of a request and of an intermediate in a state folder that was not there', async () => {
+    it('saves the key of a CA request or import in a state directory that did not exist', async () => {
       const company = new Company(join(folder, 'company')).make('root').make('own', { by: 'root' });
       const ca = async (state: string, ...words: string[]) => {
         const { code, said } = await inShell('"$@"', '--state', join(folder, state), 'ca', ...words);
@@ -120,13 +120,13 @@ describe.runIf(isBuilt && process.platform !== 'win32')(
       ['fleet.db', 'fleet.db already exists. Choose another name'],
       ['none/request', 'none/request: there is no such directory'],
       ['fleet.db/request', 'a part of its path is not a directory'],
-    ] as const)('says without an error code why it cannot write %s', { timeout: 60_000 }, async ([out, why]) => {
+    ] as const)('explains in plain words why it cannot write to %s', { timeout: 60_000 }, async ([out, why]) => {
       const told = await inShell('"$@"', 'ca', 'request', 'corp', '--out', join(folder, out));
       expect(told).toEqual({ code: 2, said: expect.stringContaining(why) as string });
     });
 
     it.skipIf(!existsSync('/dev/full'))(
-      'says in a line that the disk is full',
+      'reports in one line that stdout is on a full disk',
       async () => {
         const full = await inShell('"$@" >/dev/full', 'host', 'list', '--json');
         expect(full.code).toBe(1);

@@ -1,4 +1,6 @@
-/** Every question of the command line, at a real terminal: answered rightly, wrongly, with nothing, not at all, and by Ctrl-C. */
+/**
+ * Every prompt of the command line, at a real terminal: with a right, wrong, empty or missing answer, and with Ctrl-C.
+ */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -74,10 +76,10 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
     return ended;
   }
 
-  describe('"Is it the right one?" about the key of a host', () => {
+  describe('the prompt to confirm a host key', () => {
     beforeEach(async () => void (await start(letIn)));
 
-    it('yes: the host is added, and known from then on', async () => {
+    it('adds the host and trusts its key after a yes', async () => {
       const adding = add();
       await adding.answer('[yes/no] ', 'yes\r');
       const { shown } = await expectExit(adding, 0);
@@ -87,7 +89,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       expect(await asked('host', 'trust', 'db1')).toMatchObject({ ok: true });
     });
 
-    it('what is neither yes nor no is asked for again', async () => {
+    it('is repeated until the answer is yes or no', async () => {
       const adding = add();
       await adding.answer('[yes/no] ', '\r');
       await adding.answer('Type yes or no: ', 'perhaps\r');
@@ -100,14 +102,14 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       ['Ctrl-D', CTRL_D, 1],
       ['Ctrl-C', CTRL_C, 130],
       ['Ctrl-C after a Ctrl-Z, which does nothing', `${CTRL_Z}${CTRL_C}`, 130],
-    ])('%s: nothing is kept of the host', async (_name, typed, code) => {
+    ])('does not add the host after %s', async (_name, typed, code) => {
       const adding = add();
       await adding.answer('[yes/no] ', typed);
       await expectExit(adding, code);
       expect(await hostNames()).toEqual([]);
     });
 
-    it('Ctrl-C also ends the launcher, as the shell sees it', async () => {
+    it('also ends the launcher with exit code 130 at Ctrl-C', async () => {
       const launcher = [process.execPath, join(root, 'electron/cli/launch.js')];
       const words = ['host', 'add', 'db1', '--address', '127.0.0.1', '--port', String(host?.port), '--user', 'ops'];
       const adding = synodAtTerminal(words, environment(), launcher);
@@ -115,7 +117,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       await expectExit(adding, 130);
     });
 
-    it('is not asked when Ctrl-C came before: nothing is kept of the host then, too', async () => {
+    it('is not shown after an earlier Ctrl-C, and the host is not added', async () => {
       // It takes the connection and says nothing.
       const silent = createServer().listen(0, '127.0.0.1');
       const called = once(silent, 'connection');
@@ -130,24 +132,24 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       expect(await hostNames()).toEqual([]);
     });
 
-    it('is not asked where there is no terminal', async () => {
+    it('is replaced by an error if there is no terminal', async () => {
       const words = ['host', 'add', 'db1', '--address', '127.0.0.1', '--port', String(host?.port), '--user', 'ops'];
       expect(await asked(...words)).toMatchObject({ ok: false, error: { kind: 'hostKeyUnknown' } });
     });
 
-    it('is not reached with a missing key file: the hint adds the host again, because it was not kept', async () => {
+    it('is not reached if the key file is missing, and the hint repeats "host add"', async () => {
       const words = ['host', 'add', 'db1', '--address', '127.0.0.1', '--port', String(host?.port), '--user', 'ops'];
       const nextStep = expect.stringMatching(/\nTo use another key file: synod .*host add db1 .* ops --key FILE$/);
       expect(await asked(...words, '--key', join(folder, 'none'))).toMatchObject({ error: { nextStep } });
     });
   });
 
-  describe('a password', () => {
+  describe('the password prompt', () => {
     beforeEach(async () => void (await start(byPassword)));
     const login = () => add('--fingerprint', host?.fingerprint ?? '');
     const question = 'Password of ops@127.0.0.1';
 
-    it('is asked for again when it was wrong', async () => {
+    it('is repeated after a wrong password', async () => {
       const adding = login();
       await adding.answer(question, `${WRONG}\r`);
       await adding.answer('The answer was not accepted.', '');
@@ -159,7 +161,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       ['an empty one', '\r', 1],
       ['Ctrl-D', CTRL_D, 1],
       ['Ctrl-C', CTRL_C, 130],
-    ])('%s: it is not asked for again, and nothing is kept of the host', async (_name, typed, code) => {
+    ])('is not repeated after %s, and the host is not added', async (_name, typed, code) => {
       const adding = login();
       await adding.answer(question, typed);
       const { shown } = await expectExit(adding, code);
@@ -167,7 +169,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       expect(await hostNames()).toEqual([]);
     });
 
-    it('is asked for by an open console as well; who answers first takes the question from the other', async () => {
+    it('also appears in an open console, and the first answer closes both', async () => {
       const serving = startSynod(['serve', '--json'], environment());
       await serving.firstObject;
       const adding = login();
@@ -186,13 +188,13 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       await serving.exited;
     });
 
-    it('is asked for, and not shown, also where --password-stdin meets a terminal', async () => {
+    it('is used, without echo, when --password-stdin is given at a terminal', async () => {
       const adding = add('--fingerprint', host?.fingerprint ?? '', '--password-stdin');
       await adding.answer('Password for db1: ', `${SECRET}\r`);
       expect((await expectExit(adding, 0)).shown).toContain('db1: reachable');
     });
 
-    it('that was refused is what the advice is about', async () => {
+    it('advises checking the user name and password after a refused one', async () => {
       const adding = add('--fingerprint', host?.fingerprint ?? '', '--password-stdin');
       await adding.answer('Password for db1: ', `${WRONG}\r`);
       await adding.answer('The answer was not accepted.', '');
@@ -204,7 +206,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       ['y', 'y\r', true],
       ['nothing', '\r', false],
       ['Ctrl-D', CTRL_D, false],
-    ])('is kept in the keyring only after a yes: %s', async (_name, typed, isKept) => {
+    ])('saves the password in the keyring only after a yes (answer: %s)', async (_name, typed, isKept) => {
       // A keyring as libsecret's tool shows it, in a file.
       const bin = join(folder, 'bin');
       mkdirSync(bin);
@@ -223,7 +225,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
     });
   });
 
-  it("passes on a host's own questions, and shows only what may be shown", async () => {
+  it("a host's keyboard-interactive questions are shown, and only non-secret answers are echoed", async () => {
     await start((context) => {
       if (context.method !== 'keyboard-interactive') return context.reject(['keyboard-interactive']);
       const questions = [
@@ -242,7 +244,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
     expect(shown).toContain('123456');
   });
 
-  describe('the passphrase of a key', () => {
+  describe("the prompt for an SSH key's passphrase", () => {
     const keyPath = () => join(folder, 'key');
     beforeEach(async () => {
       execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', SECRET, '-f', keyPath()]);
@@ -255,7 +257,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       );
     });
 
-    it('is asked for again when it was wrong', async () => {
+    it('is repeated after a wrong passphrase', async () => {
       const adding = add('--key', keyPath(), '--fingerprint', host?.fingerprint ?? '');
       await adding.answer(`Passphrase of ${keyPath()}: `, `${WRONG}\r`);
       await adding.answer(`Passphrase of ${keyPath()}: `, `${SECRET}\r`);
@@ -266,7 +268,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       ['an empty one', '\r', 1],
       ['Ctrl-D', CTRL_D, 1],
       ['Ctrl-C', CTRL_C, 130],
-    ])('%s: the login fails', async (_name, typed, code) => {
+    ])('fails the login after %s', async (_name, typed, code) => {
       const adding = add('--key', keyPath(), '--fingerprint', host?.fingerprint ?? '');
       await adding.answer('Passphrase of ', typed);
       await expectExit(adding, code);
@@ -274,7 +276,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
     });
   });
 
-  describe('putting right what a check found', () => {
+  describe('the prompt to fix a failed host check', () => {
     const check = () => synod('host', 'check', 'db1', '--fix', 'clock service');
     const isDone = () => existsSync(join(folder, 'host', 'enabled'));
     beforeEach(async () => {
@@ -283,7 +285,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       await asked('host', 'add', 'db1', ...words, '--fingerprint', host?.fingerprint ?? '');
     });
 
-    it("yes, and sudo's password, the second time the right one: it is done", async () => {
+    it('runs the fix after a yes and the right sudo password on the second try', async () => {
       const checking = check();
       await checking.answer('Run these commands? [yes/no] ', 'yes\r');
       await checking.answer('[ops on db1] Password for sudo: ', `${WRONG}\r`);
@@ -299,7 +301,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       ['no', 'no\r', 2],
       ['Ctrl-D', CTRL_D, 2],
       ['Ctrl-C', CTRL_C, 130],
-    ])('%s: nothing is run', async (_name, typed, code) => {
+    ])('runs nothing after %s', async (_name, typed, code) => {
       const checking = check();
       await checking.answer('Run these commands? [yes/no] ', typed);
       await expectExit(checking, code);
@@ -310,7 +312,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       ['an empty one', '\r', 1],
       ['Ctrl-D', CTRL_D, 1],
       ['Ctrl-C', CTRL_C, 130],
-    ])("%s as sudo's password: nothing is run", async (_name, typed, code) => {
+    ])('runs nothing after %s at the sudo password prompt', async (_name, typed, code) => {
       const checking = check();
       await checking.answer('Run these commands? [yes/no] ', 'y\r');
       await checking.answer('for sudo: ', typed);
@@ -336,7 +338,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       rmSync(place, { recursive: true });
     }, 60_000);
 
-    it('is asked for twice, and opens them again', async () => {
+    it('is asked for twice at the export, and opens the file at the import', async () => {
       const file = join(place, 'orders.keys');
       const sealing = exporting(file);
       await sealing.answer('Passphrase for the file: ', `${SECRET}\r`);
@@ -360,7 +362,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       }
     });
 
-    it('opens keys that an earlier release sealed with the byte order mark of a passphrase file', async () => {
+    it('opens keys that an earlier release encrypted with a byte order mark in the passphrase', async () => {
       const file = join(place, 'marked.keys');
       const sealing = exporting(file);
       for (const question of ['Passphrase for the file: ', 'Repeat the passphrase: '])
@@ -377,7 +379,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       ['Ctrl-D', [CTRL_D], 2],
       ['Ctrl-C', [CTRL_C], 130],
       ['Ctrl-C the second time', [`${SECRET}\r`, CTRL_C], 130],
-    ])('%s: nothing is written', async (_name, typed, code) => {
+    ])('writes no file if the answer is %s', async (_name, typed, code) => {
       const out = join(place, 'none.keys');
       const sealing = exporting(out);
       await sealing.answer('Passphrase for the file: ', typed[0] ?? '');

@@ -25,7 +25,7 @@ const COMMAND = /^ *synod /;
 
 it.for(noTerminals === '' ? [] : [noTerminals])('skipped: %s', (_reason, { skip }) => skip());
 
-describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns', { timeout: 180_000 }, (columns) => {
+describe.runIf(noTerminals === '').each([80, 100])('the output at %i columns', { timeout: 180_000 }, (columns) => {
   let place: string;
   let lab: ReturnType<typeof commandsIn>;
   let commands: ReturnType<typeof commandsIn>;
@@ -101,20 +101,20 @@ describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns'
     rmSync(place, { recursive: true });
   }, 120_000);
 
-  it('checks all hosts in one table, below the verdict', async () => {
+  it('of a host check has the verdict first, and one table for all hosts', async () => {
     const { lines } = await record('host check db1 db2 db3', { varies: true });
     expect(lines[0]).toMatch(/^You can go on: /);
     expect(lines.filter((line) => line.startsWith('verdict '))).toHaveLength(1);
   });
 
-  it('creates a cluster with progress that leaves at most 8 lines', async () => {
+  it('of creating a cluster shows progress, and leaves at most 8 lines', async () => {
     const { lines, written } = await record('cluster create orders --hosts db1,db2,db3');
     expect(written).toContain('✓ Connect (db1, db2, db3)');
     expect(lines[0]).toMatch(/^orders is serving on 3 nodes/);
     expect(lines.length).toBeLessThanOrEqual(8);
   });
 
-  it('shows a healthy status in at most 10 lines, and ballots with --verbose', async () => {
+  it('of a healthy status has at most 10 lines, and ballots with --verbose', async () => {
     // A busy machine must not cause elections, which would change what the later commands say.
     await succeeds('cluster configure orders --election-timeout 2000 --apply --yes');
     await succeeds('backup test orders');
@@ -124,21 +124,21 @@ describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns'
     expect((await record('cluster status orders --verbose', { varies: true })).lines.join()).toContain('promised');
   });
 
-  it('changes a setting in at most 6 lines', async () => {
+  it('of changing a setting has at most 6 lines', async () => {
     const answers = { '[yes/no] ': 'yes' };
     const { lines } = await record('cluster configure orders --backup-every 1h --apply', { answers });
     expect(lines[0]).toBe('backup-every: 6h -> 1h');
     expect(lines.length).toBeLessThanOrEqual(6);
   });
 
-  it('says once that a failover is needless, and leaves no warnings after a restart', async () => {
+  it('of a needless failover and of a node restart is one line each', async () => {
     await succeeds('failover node-1');
     await statusIs(/^Ready for writes\.$/, ({ nodes }) => nodes[0]?.condition === 'leader');
     expect((await record('failover node-1')).lines).toHaveLength(1);
     expect((await record('node restart node-2')).lines).toHaveLength(1);
   });
 
-  it('has one next step while a host is dead, and during an outage', async () => {
+  it('of the status has one next step while a host is dead, and during an outage', async () => {
     await addresses.cutPower('host-3');
     await statusIs(/^Ready for writes, but node-3 does not respond\.$/, ({ wayOut }) =>
       /db3 is up/.test(wayOut?.nextStep ?? ''),
@@ -158,13 +158,13 @@ describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns'
     return incidents.find(({ kind }) => kind === 'writesStopped')?.incidentId;
   }
 
-  it('begins an incident with its title, duration, cause and what to do', async () => {
+  it('of an incident begins with its title, duration, cause and what to do', async () => {
     const { lines } = await record(`incident show ${await outageId()}`, { varies: true });
     expect(lines.slice(0, 5).join('\n')).toMatch(/^Incident \d+: .*\nIt began .*\nCause: .*\nWhat to do: /s);
     await succeeds('node start node-2');
   });
 
-  it('says that a replacement is done and what is left, and shows the step at which the cleanup fails', async () => {
+  it('of a replacement says what is left, and names the step at which the cleanup fails', async () => {
     await statusIs(/^Ready for writes/, ({ quorum }) => quorum.working === 2);
     const { lines } = await record('cluster replace-node orders node-3 db4 --yes');
     expect(lines[0]).toMatch(/^node-4 on db4 has replaced node-3/);
@@ -174,7 +174,7 @@ describe.runIf(noTerminals === '').each([80, 100])('at a terminal of %i columns'
     expect(failed.lines.slice(0, 5).join('\n')).toMatch(/^synod: .*refused\.\s+host: +db3 .*step: +Connect\s+next: /s);
   });
 
-  it('restores a backup and destroys the cluster in a few lines each', async () => {
+  it('of a restore and of a destroy has a few lines each', async () => {
     await succeeds(`cluster backup orders --to ${join(place, 'b')}`);
     expect((await record('backup list', { varies: true })).lines[0]).toMatch(/^taken +cluster +revision +size/);
     const restored = await record('cluster restore orders.backup --into orders --confirm orders', { varies: true });

@@ -13,7 +13,7 @@ import { COMMIT_OF, releasedCommand } from '../../fixtures/released-bundle.ts';
 import { until } from '../../fixtures/until.ts';
 import { commandsIn, isBuilt } from '../../fixtures/cli/synod.ts';
 
-it.skipIf(!isBuilt)('restores the time before a wrong write in place', { timeout: 400_000 }, async () => {
+it.skipIf(!isBuilt)('a point-in-time restore undoes a wrong write', { timeout: 400_000 }, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-moment-'));
   const [store, key] = [join(folder, 'store'), join(folder, 'key')];
   const released = copyWithSmallRuntime(join(releasedCommand(COMMIT_OF['0.4.0']), '../..'), join(folder, 'dist'));

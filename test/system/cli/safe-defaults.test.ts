@@ -38,7 +38,7 @@ describe.skipIf(!isBuilt)('with default settings', { timeout: 240_000 }, () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('the only copy of a backup moves to the new node, and the removed node loses its access', async () => {
+  it("replacing a node moves the only copy of a backup, and revokes the old node's access", async () => {
     await synod('backup test orders');
     const [backup = ''] = onHosts('data/backups/*.backup');
     const content = readFileSync(backup);
@@ -55,7 +55,7 @@ describe.skipIf(!isBuilt)('with default settings', { timeout: 240_000 }, () => {
     expect(await admitsRemoved()).toEqual([false]);
   });
 
-  it('two nodes have each backup before a node is deleted', async () => {
+  it('replacing a node leaves each backup on at least two nodes', async () => {
     await synod('cluster add-node orders host-3 --yes');
     await synod('cluster add-node orders host-4 --yes');
     await synod('cluster replace-node orders node-2 host-1 --yes');
@@ -63,7 +63,7 @@ describe.skipIf(!isBuilt)('with default settings', { timeout: 240_000 }, () => {
     expect(onHosts('data/backups/*.upload')).toEqual([]);
   });
 
-  it('a restore turns authentication off only with its own option, also while no node runs', async () => {
+  it('a restore turns authentication off only with --disable-auth, even while no node runs', async () => {
     await synod('auth enable --yes --refuse-clients');
     await until('the markers', () => onHosts('auth-enabled').length === 3);
     const restore = `cluster restore ${file} --into orders --confirm orders --yes`;
@@ -76,7 +76,7 @@ describe.skipIf(!isBuilt)('with default settings', { timeout: 240_000 }, () => {
     expect(await admitsRemoved()).toEqual([false, false, false]);
   });
 
-  it('the last copy of data that was set aside is a loss', async () => {
+  it('removing the node with the last copy of set-aside data needs --accept-loss', async () => {
     for (const path of onHosts('data/generation-1').filter((one) => !one.includes('host-3')))
       rmSync(path, { recursive: true });
     const { result } = await synod('cluster remove-node orders node-3 --yes', 1);
@@ -86,7 +86,7 @@ describe.skipIf(!isBuilt)('with default settings', { timeout: 240_000 }, () => {
     await synod('cluster remove-node orders node-3 --yes --accept-loss');
   });
 
-  it('a second restore of one file begins above the revisions of the first', async () => {
+  it('a second restore of one backup starts above the revisions of the first', async () => {
     const revisions: number[] = [];
     for (const name of ['first', 'second']) {
       await synod(`cluster restore ${file} --name ${name} --hosts host-2`);

@@ -35,7 +35,7 @@ afterAll(async () => {
   rmSync(place, { recursive: true });
 }, 60_000);
 
-test('settings are created, checked, changed and removed', { timeout: 240_000 }, async () => {
+test('cluster settings are validated, applied to nodes, changed and removed', { timeout: 240_000 }, async () => {
   await run('lab up --hosts 1');
   const { address, home } = (await readLabState(labRootFor(state)))!.hosts[0]!;
   const [port = 0, taken = 0] = await freePorts(2);
@@ -96,7 +96,7 @@ test('settings are created, checked, changed and removed', { timeout: 240_000 },
   await expect(metrics()).rejects.toThrow('fetch failed');
 });
 
-test('a file of only keys creates keys, but does not erase values', { timeout: 60_000 }, async () => {
+test('importing key names without values creates keys, but erases no value', { timeout: 60_000 }, async () => {
   const file = join(place, 'keys-only.json');
   writeFileSync(file, JSON.stringify({ header: {}, kvs: [{ key: btoa('a') }, { key: btoa('b') }], count: 2 }));
   await run('kv put a precious');
@@ -106,13 +106,13 @@ test('a file of only keys creates keys, but does not erase values', { timeout: 6
   expect(await run('kv get a')).toContain(btoa('precious'));
 });
 
-test.runIf(noTerminals === '')('a password that is not typed in UTF-8 is refused', { timeout: 60_000 }, async () => {
+test.runIf(noTerminals === '')('a non-UTF-8 password is refused', { timeout: 60_000 }, async () => {
   const adding = synodAtTerminal(['auth', 'user', 'add', 'ann', '--password-stdin', '--yes'], { SYNOD_STATE: state });
   await adding.answer('new password: ', Buffer.from('pässword\n', 'latin1'));
   expect(await adding.ended).toMatchObject({ code: 2, shown: expect.stringContaining('not in UTF-8') });
 });
 
-test('a changed cluster file needs consent, and names to delete nodes', { timeout: 120_000 }, async () => {
+test('a changed cluster file needs consent, and node names for deletions', { timeout: 120_000 }, async () => {
   const { text } = JSON.parse(await run('cluster file orders'));
   const file = join(place, 'orders.yaml');
   writeFileSync(file, text.replace('quota: auto', 'quota: 1GiB'));
@@ -123,7 +123,7 @@ test('a changed cluster file needs consent, and names to delete nodes', { timeou
   expect(await run(`cluster apply --file ${file} --yes`)).toContain('"changes":0');
 });
 
-test('a receiver of alerts reaches the running node, and its secret nothing else', { timeout: 120_000 }, async () => {
+test('an alert receiver reaches the node, and its secret stays in two files', { timeout: 120_000 }, async () => {
   const TOKEN = 'tok3n';
   const paths = new Set<string | undefined>();
   const hook = createHttpServer((request, response) => {

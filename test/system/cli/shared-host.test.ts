@@ -27,7 +27,7 @@ function consoleIn(folder: string) {
   return { run, cluster, close: commands.close };
 }
 
-test('a console protects a cluster that it has not adopted', { timeout: 300_000 }, async () => {
+test('a console protects the quorum of a cluster that it has not adopted', { timeout: 300_000 }, async () => {
   const place = mkdtempSync(join(tmpdir(), 'sy-shr-'));
   const [ann, bob] = [consoleIn(join(place, 'a')), consoleIn(join(place, 'b'))];
   onTestFinished(async () => {

@@ -1,4 +1,4 @@
-/** Commands that share the engine of the first one, started by the launcher as a shell or a job runner does. */
+/** Commands that share the first one's engine, started through the launcher as by a shell or a job runner. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ const lacking = noTerminals || (existsSync('/usr/bin/ssh-agent') ? '' : 'needs s
 
 it.for(lacking === '' ? [] : [lacking])('skipped: %s', (_reason, { skip }) => skip());
 
-describe.runIf(lacking === '')('commands side by side', { timeout: 120_000 }, () => {
+describe.runIf(lacking === '')('an engine shared by commands', { timeout: 120_000 }, () => {
   let folder: string;
   let commands: ReturnType<typeof commandsIn>;
   const state = (name: string) => join(folder, 'state', name);
@@ -78,7 +78,7 @@ describe.runIf(lacking === '')('commands side by side', { timeout: 120_000 }, ()
     rmSync(folder, { recursive: true });
   }, 60_000);
 
-  it('goes on for the others when the first is killed, and a drill heals and reports at SIGTERM', async () => {
+  it('keeps running when the first command is killed, and heals a drill at SIGTERM', async () => {
     const first = await watcher();
     const pid = enginePid();
     const drill = job(['drill', 'run', join(folder, 'long.yaml'), '--yes']);
@@ -93,7 +93,7 @@ describe.runIf(lacking === '')('commands side by side', { timeout: 120_000 }, ()
     expect(faults).not.toContainEqual(expect.objectContaining({ state: 'active' }));
   });
 
-  it('serves a console that starts later, which outlives the engine', async () => {
+  it('serves a console that starts later, which takes over if the engine is killed', async () => {
     const first = await watcher();
     const pid = enginePid();
     const serving = job(['serve']);

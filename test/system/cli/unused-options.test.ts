@@ -1,4 +1,4 @@
-/** An option is used or refused, never dropped. */
+/** An option is either used or refused, never silently ignored. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -30,7 +30,7 @@ afterAll(async () => {
   rmSync(place, { recursive: true });
 }, 120_000);
 
-test('the same create continues, and the advice for another folder makes it the same', {
+test('a repeated create or plan with another --data-dir is refused, and advises a move that works', {
   timeout: 240_000,
 }, async () => {
   await run(create);
@@ -48,13 +48,13 @@ test.for([
   'cluster access orders --user billing',
   'cluster adopt --host host-1 --yes',
   'backup test orders',
-])('%s records --why in the audit log', { timeout: 60_000 }, async (line) => {
+])('"%s" records --why in the audit log', { timeout: 60_000 }, async (line) => {
   const why = line.replaceAll(' ', '_');
   await run(`${line} --why ${why}`);
   expect(await run('audit --limit 1')).toContain(`"why":"${why}"`);
 });
 
-test('a drill is saved also in a state folder that did not exist', async ({ onTestFinished }) => {
+test('"drill save" also works in a state directory that did not exist', async ({ onTestFinished }) => {
   const fresh = commandsIn(mkdtempSync(join(place, 'fresh-')));
   onTestFinished(fresh.close);
   writeFileSync(join(place, 'mine.yaml'), 'name: mine\nsteps: [{wait: 1 s}]\n');
@@ -79,6 +79,6 @@ test.for([
   ['lab up --hosts 2', 'the lab has 3 hosts'],
   ['demo', 'temporary state directory'],
   ['serve --sudo-password-stdin', 'the console asks'],
-] as const)('%s', { timeout: 60_000 }, async ([line, reason]) => {
+] as const)('an option that would be ignored is refused: %s', { timeout: 60_000 }, async ([line, reason]) => {
   expect(await run(line, 2)).toContain(reason);
 });

@@ -1,4 +1,4 @@
-/** The desktop application and other programs on one state folder, and what it says before it ends. */
+/** The desktop application shares a state directory with other programs, and warns before it quits. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
@@ -42,7 +42,7 @@ describe.skipIf(obstacle !== '')('the desktop application beside other programs'
     return spawn(program, command, { env: desk.env, cwd: desk.home, stdio: ['ignore', 'pipe', 'ignore'] });
   }
 
-  it('joins the engine that runs, has one of its own when that ends, and closes that in order at Ctrl-C', async () => {
+  it('uses a running engine, starts its own when that exits, and closes cleanly at Ctrl-C', async () => {
     const serve = synod('--json', 'serve');
     await once(serve.stdout as NodeJS.ReadableStream, 'data');
     running = await startFromCheckout(desk, checkout);
@@ -60,7 +60,7 @@ describe.skipIf(obstacle !== '')('the desktop application beside other programs'
     expect(readdirSync(join(desk.home, '.local/state/synod')).filter((name) => /-wal$|\.sock$/.test(name))).toEqual([]);
   });
 
-  it('waits for an engine that is frozen, and ends or tries again when told to', async () => {
+  it('can quit or retry while the running engine does not respond', async () => {
     const serve = synod('--json', 'serve');
     await once(serve.stdout as NodeJS.ReadableStream, 'data');
     serve.kill('SIGSTOP');
@@ -79,7 +79,7 @@ describe.skipIf(obstacle !== '')('the desktop application beside other programs'
     await once(serve, 'exit');
   });
 
-  it('says before it ends what keeps running, and removes the trial when told to', async () => {
+  it('warns before quitting what keeps running, and removes the trial cluster on request', async () => {
     running = await startFromCheckout(desk, checkout);
     const { app, page } = running;
     const asked = await answerDialogs(app, ['Stay', 'Cancel', 'Remove it and quit']);

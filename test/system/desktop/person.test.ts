@@ -1,4 +1,4 @@
-/** What a person does with a desktop application beside its main job, by real keys and a real window manager where that matters. */
+/** Desktop integration, with real key presses and a real window manager where that matters. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -17,7 +17,7 @@ import {
 const obstacle = whatIsMissing();
 const PATIENCE = { timeout: 15_000 };
 
-describe.skipIf(obstacle !== '')('a person at the desktop application', { timeout: 60_000 }, () => {
+describe.skipIf(obstacle !== '')('the desktop application', { timeout: 60_000 }, () => {
   let desk: Desk;
   let checkout: ReturnType<typeof checkoutFor>;
   let running: RunningApp;
@@ -40,7 +40,7 @@ describe.skipIf(obstacle !== '')('a person at the desktop application', { timeou
   const isMinimized = () =>
     running.app.evaluate(({ BrowserWindow }) => BrowserWindow.getAllWindows()[0]?.isMinimized());
 
-  it('gets a window that fits the display, sandboxed and without Node', async () => {
+  it('opens a window that fits the display, sandboxed and without Node', async () => {
     const bounds = await running.app.evaluate(({ BrowserWindow }) => BrowserWindow.getAllWindows()[0]?.getBounds());
     expect(bounds?.width).toBeLessThanOrEqual(1366);
     expect(bounds?.height).toBeLessThanOrEqual(768);
@@ -50,13 +50,13 @@ describe.skipIf(obstacle !== '')('a person at the desktop application', { timeou
     expect(readFileSync(`/proc/${pid}/status`, 'utf8')).toMatch(/^Seccomp:\s+2$/m);
   });
 
-  it('copies what is to be copied', async () => {
+  it('can write to the clipboard, but not read it', async () => {
     await page.evaluate("navigator.clipboard.writeText('a line of the journal')");
     expect(await running.app.evaluate(({ clipboard }) => clipboard.readText())).toBe('a line of the journal');
     await expect(page.evaluate('navigator.clipboard.readText()')).rejects.toThrow(/denied|not allowed/i);
   });
 
-  it('zooms with the key of the plus sign, and goes back', async () => {
+  it('zooms with Ctrl+plus, and navigates back with Alt+Left', async () => {
     const zoom = () => running.app.evaluate(({ webContents }) => webContents.getAllWebContents()[0]?.getZoomFactor());
     press('ctrl+equal');
     await expect.poll(zoom, PATIENCE).toBeGreaterThan(1);
@@ -79,7 +79,7 @@ describe.skipIf(obstacle !== '')('a person at the desktop application', { timeou
     }
   });
 
-  it('offers to paste where text is written', async () => {
+  it('offers Paste in the context menu of a text field', async () => {
     const offered = await running.app.evaluateHandle(({ Menu }) => {
       const roles: unknown[] = [];
       Menu.prototype.popup = function popup() {
@@ -93,7 +93,7 @@ describe.skipIf(obstacle !== '')('a person at the desktop application', { timeou
     await page.keyboard.press('Escape');
   });
 
-  it('saves a file under its name', async () => {
+  it("suggests a download's file name in the save dialog", async () => {
     const dialogs = await running.app.evaluateHandle(({ session }, path) => {
       const options: unknown[] = [];
       session.defaultSession.once('will-download', (_event, item) => {
@@ -112,7 +112,7 @@ describe.skipIf(obstacle !== '')('a person at the desktop application', { timeou
     await expect.poll(() => dialogs.jsonValue(), PATIENCE).toEqual([expect.objectContaining(named)]);
   });
 
-  it('comes to the front from the task bar: by a notification, a second start, and a link to a screen', async () => {
+  it('restores a minimized window for a notification, and for a second start with a link', async () => {
     const minimize = async () => {
       await running.app.evaluate(({ BrowserWindow }) => BrowserWindow.getAllWindows()[0]?.minimize());
       await expect.poll(isMinimized, PATIENCE).toBe(true);
@@ -128,7 +128,7 @@ describe.skipIf(obstacle !== '')('a person at the desktop application', { timeou
     await page.getByRole('heading', { name: 'Preferences' }).waitFor(PATIENCE);
   });
 
-  it('loads the page again when its process was ended, and reopens where it was closed', async () => {
+  it('reloads the page after a renderer crash, and reopens the last screen after a restart', async () => {
     const pidOfPage = () =>
       running.app.evaluate(({ webContents }) => webContents.getAllWebContents()[0]?.getOSProcessId() ?? 0);
     const before = await pidOfPage();
@@ -142,13 +142,13 @@ describe.skipIf(obstacle !== '')('a person at the desktop application', { timeou
     await page.getByRole('heading', { name: 'Preferences' }).waitFor(PATIENCE);
   });
 
-  it('opens a window of its own for another state folder', async () => {
+  it('opens a separate window for another state directory', async () => {
     const other = await startFromCheckout(desk, checkout, [`--synod-state=${desk.home}/other`]);
     await other.page.getByTestId('try-it').waitFor(PATIENCE);
     await other.app.close();
   });
 
-  it('can be led nowhere else: other servers, other files, other windows, other permissions', async () => {
+  it('blocks other servers, files outside the app, new windows and device permissions', async () => {
     let visitors = 0;
     const elsewhere = createServer((_request, response) => response.end(String((visitors += 1))));
     elsewhere.listen(0, '127.0.0.1');

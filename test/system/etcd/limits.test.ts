@@ -15,8 +15,8 @@ const deleteIfCreatedAt = (name: string, create_revision: unknown) => ({
   success: [{ request_delete_range: { key: name } }],
 });
 
-describe.each(['grpc', 'json'] as const)('by %s', (way) => {
-  test.for([0, 1])('a client with the rate %i releases everything without waiting', async (rate) => {
+describe.each(['grpc', 'json'] as const)('under a rate limit, over %s', (way) => {
+  test.for([0, 1])('a client limited to %i requests/s releases locks and leases without delay', async (rate) => {
     const { node, sharing, leaky } = await serve();
     const must = (path: string, request: Json) => leaky.must(path, request, { way });
     const { ID: lease } = await must('lease/grant', { TTL: '600' });
@@ -34,7 +34,7 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
     expect(sharing.limits.report()).toMatchObject([{ delayed: 0, failed: 0 }]);
   });
 
-  test('calls of every type wait, and succeed when the limit ends', async () => {
+  test('calls of every type are delayed, and succeed when the limit ends', async () => {
     const { sharing, leaky, tidy } = await serve();
     await tidy.must('election/campaign', { name: key });
     sharing.limits.set(limit(1));
@@ -51,7 +51,7 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
   });
 });
 
-test('a blocked client cannot remove what it does not hold, or write under cover of a release', async () => {
+test('a blocked client cannot delete what it does not hold, or disguise a write as a release', async () => {
   const { node, sharing, leaky, tidy } = await serve();
   const [theirs, data] = [base64('theirs'), base64('data')];
   const { ID } = await tidy.must('lease/grant', { TTL: '600' });
@@ -73,7 +73,7 @@ test('a blocked client cannot remove what it does not hold, or write under cover
   expect((await Promise.all(repeats)).filter((answer) => 'code' in answer).length).toBeGreaterThan(40);
 });
 
-test('a lock that this node has not applied yet is released too', async () => {
+test('a blocked client can release a lock that this node has not applied yet', async () => {
   const { node, sharing, leaky, tidy } = await serve();
   const { ID: lease } = await leaky.must('lease/grant', { TTL: '600' });
   sharing.limits.set(limit(0));
@@ -81,7 +81,7 @@ test('a lock that this node has not applied yet is released too', async () => {
   expect(await leaky.must('kv/deleterange', { key })).toMatchObject({ deleted: '1' });
 });
 
-test('a flood beyond the memory for delays leaves room for other clients and for its own releases', async () => {
+test('a rate-limited flood has a bounded queue, and blocks neither other clients nor its own releases', async () => {
   const { sharing, leaky, tidy, heldBy } = await serve({ keptBytes: 16_000_000 });
   await tidy.must('kv/range', { key });
   const { ID } = await leaky.must('lease/grant', { TTL: '600' });
@@ -100,7 +100,7 @@ test.for([
   ['/tenant-7/apiregistration.k8s.io/apiservices/', true, true],
   ['/registry/flowschemas/', false, undefined],
   ['/registry/services/', true, undefined],
-] as const)('a watch of %s with prev_kv %s marks a Kubernetes API server: %s', async ([prefix, prev_kv, isMarked]) => {
+] as const)('a watch of %s with prev_kv %s identifies Kubernetes: %s', async ([prefix, prev_kv, isMarked]) => {
   const { tidy, heldBy } = await serve();
   await tidy.must('watch', { create_request: { key: base64(prefix), prev_kv } });
   expect(heldBy('tidy')?.isKubernetes).toBe(isMarked);

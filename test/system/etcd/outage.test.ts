@@ -10,7 +10,7 @@ import { hasEtcd } from '../../fixtures/etcd/real-etcd.ts';
 const canRun = hasEtcd && hasGoClient && process.getuid?.() === 0 && existsSync('/usr/sbin/nft');
 
 test.skipIf(!canRun)(
-  'watchers survive an outage as on etcd, and give way only at a full node (needs root, nft, etcd and its Go client)',
+  'watches survive a network outage as on etcd, except at a full node (needs root, nft, etcd and its Go client)',
   { timeout: 400_000 },
   async () => {
     const story = [process.execPath, join(import.meta.dirname, 'outage-story.ts'), await buildGoClient()];

@@ -87,7 +87,7 @@ async function prepare(target: EtcdEndpoint) {
   return { target, client, ask, endTokens };
 }
 
-describe.skipIf(!hasEtcd)('beside etcd (skipped where it is not installed)', () => {
+describe.skipIf(!hasEtcd)('compared with etcd (skipped where it is not installed)', () => {
   const closing = new AsyncDisposableStack();
   let theirs: Awaited<ReturnType<typeof prepare>>;
   let ours: typeof theirs;
@@ -102,8 +102,8 @@ describe.skipIf(!hasEtcd)('beside etcd (skipped where it is not installed)', () 
   });
   afterAll(() => closing.disposeAsync());
 
-  describe.each(['grpc', 'json'] as const)('by %s', (way) => {
-    test.for(CALLERS)('every call with %s gets the same answer, or a listed one', async (caller) => {
+  describe.each(['grpc', 'json'] as const)('over %s', (way) => {
+    test.for(CALLERS)("every call with %s gets etcd's response, apart from the listed exceptions", async (caller) => {
       const paths = [...gatewayCalls.keys()].filter((path) => path.startsWith('/v3/')).map((path) => path.slice(4));
       const ofPut = await theirs.ask('kv/put', caller, way);
       expect(ofPut).toHaveProperty('code');

@@ -1,4 +1,4 @@
-/** etcd's Go client logs in beside floods from clients without a certificate, at a real node and at a real etcd. */
+/** etcd's Go client logs in during floods from clients without a certificate, at a real node and at a real etcd. */
 import { once } from 'node:events';
 import http2 from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -68,7 +68,7 @@ const floods: Record<string, Flood> = {
   '6,000 health watches': (target, stack) => Promise.all(fromHome(30).map(() => watchHealth(target, stack, 200))),
 };
 
-describe.skipIf(!hasEtcd || !hasGoClient)('beside etcd (skipped without it or its Go client)', () => {
+describe.skipIf(!hasEtcd || !hasGoClient)('as on etcd (skipped without it or its Go client)', () => {
   const closing = new AsyncDisposableStack();
   let program: string;
   let theirs: EtcdEndpoint;
@@ -88,7 +88,7 @@ describe.skipIf(!hasEtcd || !hasGoClient)('beside etcd (skipped without it or it
   });
   afterAll(() => closing.disposeAsync());
 
-  test.for(Object.entries(floods))('a right password works beside %s', async ([, flood]) => {
+  test.for(Object.entries(floods))('a login with the right password succeeds during %s', async ([, flood]) => {
     await prepareNode();
     const startsAt = async (target: EtcdEndpoint) => {
       using stack = new DisposableStack();
@@ -105,7 +105,7 @@ describe.skipIf(!hasEtcd || !hasGoClient)('beside etcd (skipped without it or it
   });
 });
 
-test('connections that only watch the health give way to a login when connections are short', async () => {
+test('at the connection limit, connections that only watch health are closed to admit a login', async () => {
   const { server, target } = await startPasswordSite({ connections: 64 });
   using stack = new DisposableStack();
   stack.defer(() => void server.close(0));

@@ -105,7 +105,7 @@ const faults: readonly Fault[] = [
     nextStep: /Move or remove them/,
   },
   {
-    what: 'a user of our name who can log in',
+    what: 'an existing synod user who can log in',
     on: 3,
     happens: 'useradd --system --shell /bin/bash synod',
     cure: 'userdel synod',

@@ -1,4 +1,4 @@
-/** What RFC 9113 says of a server, asked with single frames; and what a hostile client cannot do. */
+/** Checks the HTTP/2 server against RFC 9113 with single frames, and its limits against abusive clients. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { MAX_HTTP2_STREAMS } from '../../../cluster-node/server/api/transport/http2/connection.ts';
 import {
@@ -103,7 +103,7 @@ test.each<[string, number, Buffer[]]>([
     protocolError,
     [settings(), unended, frame(http2FrameType.ping, 0, { payload: Buffer.alloc(8) })],
   ],
-])('closes the connection for %s', async (_, code, frames) => {
+])('the server closes the connection for %s', async (_, code, frames) => {
   const client = connect().send(HTTP2_PREFACE, ...(frames.length > 0 ? frames : [open(1)]));
   expect(await client.goaway()).toBe(code);
   expect(server.closed).toBe(server.opened);
@@ -116,7 +116,7 @@ test.each<[string, number, Buffer[]]>([
   ['HEADERS that go on after a body', protocolError, [open(1), data(1, 'x'), open(1)]],
   ['a request without a path', protocolError, [open(1, true, Buffer.from([0x83, 0x86]))]],
   ['PRIORITY of 4 bytes', frameSizeError, [open(1), frame(http2FrameType.priority, 1, { payload: Buffer.alloc(4) })]],
-])('resets the stream and nothing else for %s', async (_, code, frames) => {
+])('the server resets only the stream for %s', async (_, code, frames) => {
   const client = connect()
     .begin()
     .send(...frames);
@@ -126,7 +126,7 @@ test.each<[string, number, Buffer[]]>([
   expect(client.body(3).toString()).toBe('alive');
 });
 
-test('takes padding, priorities, blocks in pieces, trailers and unknown frames, byte by byte', async () => {
+test('the server accepts padding, priorities, continuations, trailers and unknown frames, byte by byte', async () => {
   const client = connect();
   const bytes = Buffer.concat([
     HTTP2_PREFACE,
@@ -148,7 +148,7 @@ test('takes padding, priorities, blocks in pieces, trailers and unknown frames, 
   expect(server.headers[0]?.get(':path')).toBe('/echo');
 });
 
-test('answers a PING with its bytes and SETTINGS with an acknowledgement', async () => {
+test('the server echoes a PING, and acknowledges SETTINGS', async () => {
   const client = connect()
     .begin()
     .send(frame(http2FrameType.ping, 0, { payload: Buffer.from('12345678') }));
@@ -160,7 +160,7 @@ test('answers a PING with its bytes and SETTINGS with an acknowledgement', async
   expect(client.of(http2FrameType.settings, 0).map(({ flags }) => flags)).toEqual([0, http2FrameFlag.ack]);
 });
 
-test('says that it uses no table before the first headers after the client has set its size', async () => {
+test('the server sends an HPACK table size update only in its first headers after the client sets one', async () => {
   const client = connect()
     .begin(settings([1, 0]))
     .send(open(1, true), open(3, true));
@@ -169,7 +169,7 @@ test('says that it uses no table before the first headers after the client has s
   expect(client.of(http2FrameType.headers, 3)[0]?.payload[0]).toBe(0x88);
 });
 
-test('sends no more than the windows of stream and connection take, whatever order they grow in', async () => {
+test("the server obeys a stream's flow-control window as it grows and shrinks", async () => {
   const client = connect()
     .begin(settings([4, 10]))
     .send(open(1), data(1, '0123456789abcdefghij', true));
@@ -189,7 +189,7 @@ test('sends no more than the windows of stream and connection take, whatever ord
   expect(client.body(1).toString()).toBe('0123456789abcdefghij');
 });
 
-test('the window of the connection is shared', async () => {
+test("all streams share the connection's flow-control window", async () => {
   const client = connect().begin(settings([4, 2 ** 20]));
   for (const streamId of [1, 3])
     client.send(open(streamId), ...Array.from({ length: 4 }, () => data(streamId, Buffer.alloc(10_000))));
@@ -198,7 +198,7 @@ test('the window of the connection is shared', async () => {
   await until('the rest', () => client.body(1).length + client.body(3).length === 80_000);
 });
 
-test('takes what its own windows allow, and no more', async () => {
+test('the server grants new flow-control window as it consumes a large body', async () => {
   const chunk = data(1, Buffer.alloc(16_000));
   // The echo cannot leave: only what the server takes back counts.
   const client = connect()
@@ -209,7 +209,7 @@ test('takes what its own windows allow, and no more', async () => {
   expect(client.of(http2FrameType.rstStream, 1)).toEqual([]);
 });
 
-test('streams beyond the limit are refused, and the others served', async () => {
+test('streams beyond the concurrency limit are refused, and the others are served', async () => {
   const client = connect().begin();
   for (let at = 0; at < MAX_HTTP2_STREAMS + 476; at++) client.send(open(2 * at + 1));
   await until('all', () => client.frames.filter(({ type }) => type === http2FrameType.rstStream).length === 476);
@@ -219,7 +219,7 @@ test('streams beyond the limit are refused, and the others served', async () => 
   await client.answered(1);
 });
 
-test('cancelled streams are closed, and the others go on', async () => {
+test('5,000 cancelled streams are closed without affecting another stream', async () => {
   const client = connect().begin().send(open(1));
   for (let at = 1; at <= 5000; at++)
     client.send(open(2 * at + 1), frame(http2FrameType.rstStream, 2 * at + 1, { payload: uint32s(8) }));
@@ -228,21 +228,21 @@ test('cancelled streams are closed, and the others go on', async () => {
   expect([server.opened, server.closed]).toEqual([5001, 5001]);
 });
 
-test('streams that the server is made to reset, one after the other, end the connection', async () => {
+test('the server closes a connection that provokes over 1,000 stream resets', async () => {
   const client = connect().begin();
   for (let at = 0; at < 1100; at++) client.send(open(2 * at + 1), frame(8, 2 * at + 1, { payload: uint32s(0) }));
   expect(await client.goaway()).toBe(http2ErrorCode.enhanceYourCalm);
   expect(server.closed).toBe(server.opened);
 });
 
-test.each([0, 500])('a header block without end does, too (pieces of %i bytes)', async (bytes) => {
+test.each([0, 500])('the server closes a connection with an endless header block (%i-byte pieces)', async (bytes) => {
   const client = connect().begin().send(unended);
   for (let at = 0; at < 5000; at++)
     client.send(frame(http2FrameType.continuation, 1, { payload: Buffer.alloc(bytes, 0x82) }));
   expect(await client.goaway()).toBe(http2ErrorCode.enhanceYourCalm);
 });
 
-test('so does a small block that stands for much', async () => {
+test('the server closes a connection whose small header block expands to megabytes', async () => {
   const field = Buffer.concat([Buffer.from([0x40, 1, 0x61, 0x7f, 0xa1, 0x1e]), Buffer.alloc(4000, 0x61)]);
   const client = connect()
     .begin()
@@ -253,7 +253,7 @@ test('so does a small block that stands for much', async () => {
 test.each([
   ['pings', frame(http2FrameType.ping, 0, { payload: Buffer.alloc(8) })],
   ['settings', settings([4, 5])],
-])('%s whose answers nobody reads end the connection', async (_, bytes) => {
+])('the server closes a connection that floods it with %s and reads no response', async (_, bytes) => {
   const client = connect().begin();
   await until('the beginning', () => client.frames.length > 0);
   client.pause();
@@ -264,7 +264,7 @@ test.each([
   });
 });
 
-test('a client that reads nothing is closed, and a stream on which nothing moves is reset', async () => {
+test('the server disconnects a client that reads nothing, and resets a stalled stream', async () => {
   const slow = connect()
     .begin(settings([4, 2 ** 30]))
     .send(frame(8, 0, { payload: uint32s(2 ** 30) }));
@@ -287,7 +287,7 @@ test('a client that reads nothing is closed, and a stream on which nothing moves
   await until('all closed', () => server.closed === server.opened);
 });
 
-test('a closing connection finishes what is under way and refuses what is new', async () => {
+test('a closing connection finishes its open streams, and refuses new ones', async () => {
   const client = connect().begin().send(open(1));
   await until('the stream', () => server.opened === 1);
   server.connections[0]?.close();
@@ -298,7 +298,7 @@ test('a closing connection finishes what is under way and refuses what is new', 
   expect(await client.goaway()).toBe(http2ErrorCode.noError);
 });
 
-test('an answer before the end of the request asks the client to stop, and what still comes is nothing', async () => {
+test('an early response resets the stream with NO_ERROR, and later frames on it are ignored', async () => {
   const client = connect().begin().send(open(1), data(1, 'x'));
   await until('the echo', () => client.body(1).length === 1);
   server.streams[0]?.end(Buffer.from([0x88]));
@@ -308,7 +308,7 @@ test('an answer before the end of the request asks the client to stop, and what 
   expect(client.of(http2FrameType.rstStream, 1)).toHaveLength(1);
 });
 
-test('what is no HTTP/2 is closed at once', async () => {
+test('a connection without the HTTP/2 preface is closed at once', async () => {
   const client = connect().send(Buffer.from('GET /metrics HTTP/1.1\r\n\r\n'));
   await until('the end', () => client.isClosed);
   expect(client.frames).toEqual([]);

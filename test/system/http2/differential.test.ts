@@ -51,7 +51,7 @@ test.each([
   {},
   { initialWindowSize: 1000, headerTableSize: 0 },
   { initialWindowSize: 2 ** 20, headerTableSize: 65_536, maxFrameSize: 1 << 20 },
-])('streams come back as they went (client settings: %j)', async (settings) => {
+])('random headers and bodies from nghttp2 are echoed unchanged (client settings: %j)', async (settings) => {
   const server = new EchoServer();
   const port = await server.listen();
   closing.push(() => server.close());
@@ -74,7 +74,7 @@ test.each([
   expect(server).toMatchObject({ opened: 200, closed: 200 });
 });
 
-test('messages go both ways before either side has ended', async () => {
+test('a stream carries messages in both directions before either side has ended it', async () => {
   const server = new EchoServer();
   const port = await server.listen();
   closing.push(() => server.close());

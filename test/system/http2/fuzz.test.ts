@@ -1,6 +1,6 @@
 /**
- * Conversations that were damaged at random: whatever comes, no exception leaves the server, every stream is closed once,
- * and what was kept is given back. SEED is the first of SEEDS seeds (400).
+ * Randomly corrupted HTTP/2 traffic: no exception escapes the server, every stream is closed once, and all memory is
+ * freed. SEED is the first of SEEDS seeds (400).
  */
 import { connect, Socket } from 'node:net';
 import { expect, test } from 'vitest';
@@ -150,7 +150,7 @@ class Talk implements BidiHandler {
   }
 }
 
-test('damaged conversations do no harm', async () => {
+test('randomly corrupted HTTP/2 traffic causes no exception and leaks no stream or memory', async () => {
   const budget = new ByteBudget(BUDGET_BYTES);
   const node = new SingleMachinePort();
   let answers = 0;

@@ -34,7 +34,7 @@ systemctl stop 'synod*'; rm -f synod* */synod*; systemctl daemon-reload; ${logOu
 rm -rf /opt/synod /etc/synod /run/synod* ${kept ? '' : '/var/lib/synod'}
 id=$(id -u synod); userdel synod; useradd --system --uid $id other$id; ${NEW_IDENTITY}`;
 
-describe.skipIf(obstacle !== null)(`a changed host (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
+describe.skipIf(obstacle !== null)(`advice repairs a cluster (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
   const dir = makeStateDir();
   const key = join(dir, 'key');
   const written: string[] = [];
@@ -121,7 +121,7 @@ describe.skipIf(obstacle !== null)(`a changed host (skipped: ${obstacle})`, { ti
       await reinstall([lab.host(3)], withoutSystem(true));
     };
 
-    it('all hosts are reinstalled, one of them with its data in /var/lib', async () => {
+    it('after all hosts are reinstalled, one of them with its data in /var/lib', async () => {
       await reinstall([lab.host(1)], withoutSystem(false));
       expect(await synod('cluster status orders')).toContain('synod cluster apply orders');
       await reinstallOthers();
@@ -129,7 +129,7 @@ describe.skipIf(obstacle !== null)(`a changed host (skipped: ${obstacle})`, { ti
       await expectWhole();
     });
 
-    it('all hosts are reinstalled, and one has lost its data', async () => {
+    it('after all hosts are reinstalled, and one has lost its data', async () => {
       await reinstall([lab.host(1)], withoutSystem(false));
       await reinstallOthers();
       await lab.host(2).root('rm -r /srv/data/synod');
@@ -147,7 +147,7 @@ describe.skipIf(obstacle !== null)(`a changed host (skipped: ${obstacle})`, { ti
       await create('--data-dir db1=/srv/data');
     }, 400_000);
 
-    it('a host is reinstalled with another account', async () => {
+    it('after a host is reinstalled with another account', async () => {
       const account = `useradd -m -s /bin/bash admin; cp -r /home/ops/.ssh /home/admin; chown -R admin: /home/admin; userdel -r ops`;
       // The key is trusted, and then the login fails.
       await expect(reinstall([lab.host(1)], `${logOut('ops')}; ${account}; ${NEW_IDENTITY}`)).rejects.toThrow(
@@ -159,27 +159,27 @@ describe.skipIf(obstacle !== null)(`a changed host (skipped: ${obstacle})`, { ti
       await expectWhole();
     });
 
-    it('a host is reinstalled, and /home is kept', async () => {
+    it('after a host is reinstalled with /home kept', async () => {
       await reinstall([lab.host(2)], `${logOut('ops')}; ${NEW_IDENTITY}`);
       await lab.host(2).root('loginctl enable-linger ops');
       await expectWhole();
     });
 
-    it('an account is renamed with its home directory', async () => {
+    it('after an account is renamed with its home directory', async () => {
       await lab.host(2).root(`${logOut('ops')}; usermod -l renamed -d /home/renamed -m ops`);
       expect(await synod('cluster status orders')).toContain('synod host change db2 --user USER');
       await synod('host change db2 --user renamed --yes');
       await expectWhole();
     });
 
-    it('an account is replaced by another', async () => {
+    it('after an account is replaced by another', async () => {
       await lab.host(2).root(`${logOut('renamed')}; userdel renamed`);
       await lab.host(2).root(named(await synod('host change db2 --user deploy --yes', 1), ROOT_COMMAND));
       await synod('host change db2 --user deploy --yes');
       await expectWhole();
     });
 
-    it('a home directory is moved', async () => {
+    it('after a home directory is moved', async () => {
       await lab.host(3).root(`${logOut('ops')}; usermod -d /srv/ops -m ops; loginctl enable-linger ops`);
       expect(await synod('cluster status orders')).toContain('synod cluster apply orders');
       expect(await synod('node start node-3', 1)).toContain('synod cluster apply orders');
@@ -187,7 +187,7 @@ describe.skipIf(obstacle !== null)(`a changed host (skipped: ${obstacle})`, { ti
       await expectWhole();
     });
 
-    it('the key file is moved', async () => {
+    it('after the SSH key file is moved', async () => {
       renameSync(key, `${key}.moved`);
       const said = await synod('cluster status orders');
       for (const { number } of lab.hosts) {

@@ -1,4 +1,6 @@
-/** Each runbook is followed on a cluster that has its trouble: every command as written, then a client's write and read. */
+/**
+ * Each runbook is followed on a cluster that has its problem: every command as written, then a client's write and read.
+ */
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';
@@ -43,7 +45,7 @@ async function follow(site: Site, { line, exitCode }: WrittenCommand): Promise<t
   return true;
 }
 
-describe.runIf(hasEtcdctl)('the runbooks', { timeout: 400_000 }, () => {
+describe.runIf(hasEtcdctl)('a runbook, followed as written', { timeout: 400_000 }, () => {
   let sharedSite: Site | null = null;
   let testbed: Testbed | null = null;
 
@@ -58,7 +60,7 @@ describe.runIf(hasEtcdctl)('the runbooks', { timeout: 400_000 }, () => {
   afterEach(({ task }) => (task.result?.state === 'fail' ? discardCluster() : undefined));
   afterAll(discardCluster);
 
-  it.for(RUNBOOKS)('%s', async (runbook, { skip }) => {
+  it.for(RUNBOOKS)('restores service: %s', async (runbook, { skip }) => {
     const site = (sharedSite ??= new Site());
     const own = (testbed ??= await createCluster(site, runbook));
     const { before, after = {}, elsewhere = [], obstacle } = cases[runbook];

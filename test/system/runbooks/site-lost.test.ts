@@ -18,7 +18,7 @@ const WAIT_MS = 90_000;
 
 type Files = Record<'ca' | 'cert' | 'key', string>;
 
-describe.runIf(hasEtcdctl)('a lost site', { timeout: 400_000 }, () => {
+describe.runIf(hasEtcdctl)('a cluster whose site is lost', { timeout: 400_000 }, () => {
   const site = new Site([...LOST, ...NEW]);
   const backups = join(site.dir, 'backups');
   const hookPaths: string[] = [];
@@ -102,20 +102,20 @@ describe.runIf(hasEtcdctl)('a lost site', { timeout: 400_000 }, () => {
     await site.close();
   });
 
-  it('is not restored over while a host responds', async () => {
+  it('cannot be restored elsewhere while one of its hosts responds', async () => {
     const { code, said } = await site.run(
       `synod cluster restore ${backups} --at latest --name orders --hosts db4 --confirm orders`,
     );
     expect([code, said]).toEqual([1, expect.stringMatching(/is not lost: db1, db2 and db3\s+respond/)]);
   });
 
-  it('has a status that leads to the runbook', async () => {
+  it('has a status that names the site-lost runbook and the recovery point', async () => {
     for (const host of LOST) await site.cutPower(host);
     const said = await until('the advice', async () => /.*runbook site-lost/.exec(await follow('Symptoms')), WAIT_MS);
     expect(said[0]).toContain('The recovery point is');
   });
 
-  it('comes back on a new console, which names the missing secret', async () => {
+  it('is restored on a new console, which says how to add the missing webhook secret', async () => {
     await site.openNewConsole();
     await site.addHosts(NEW);
     const said = await follow('1. Prepare', '2. Restore', '3. Move the clients', 'Verify the result');
@@ -129,7 +129,7 @@ describe.runIf(hasEtcdctl)('a lost site', { timeout: 400_000 }, () => {
     await site.succeeds('synod cluster destroy orders --confirm orders --accept-loss');
   });
 
-  it('keeps a later revocation in a restore to an earlier revision', async () => {
+  it('keeps a later certificate revocation when it is restored to an earlier revision', async () => {
     const [first = ''] = globSync(join(backups, '*.backup')).toSorted((a, b) => (a.slice(-28) < b.slice(-28) ? -1 : 1));
     expect(readFileSync(first, 'latin1')).not.toContain('"serial"');
     const { revision } = JSON.parse(readFileSync(`${first}.json`, 'utf8')) as { revision: number };
@@ -138,7 +138,7 @@ describe.runIf(hasEtcdctl)('a lost site', { timeout: 400_000 }, () => {
     await site.succeeds('synod cluster destroy past --confirm past');
   });
 
-  it('comes back without the CA key, and names the file that clients need', async () => {
+  it('is restored without the CA key, with the new file that clients need named', async () => {
     await site.openNewConsole();
     await site.addHosts(NEW);
     const [backup] = globSync(join(backups, '*.backup')).toSorted((a, b) => (a.slice(-28) < b.slice(-28) ? 1 : -1));
@@ -163,7 +163,7 @@ describe.runIf(hasEtcdctl)('a lost site', { timeout: 400_000 }, () => {
       await site.succeeds(`synod cluster destroy ${name} --confirm ${name} --accept-loss`);
   });
 
-  it('comes back on the console that knows it, which stops the lost nodes when they return', async () => {
+  it('is restored on its original console, which stops the lost nodes when they return', async () => {
     await site.useConsole(firstState);
     expect((await site.run(`synod cluster restore db4:${backups} --at latest --name orders --hosts db4`)).code).toBe(2);
     expect(await follow('2. Restore', 'Verify the result')).not.toContain('alert add');

@@ -54,9 +54,9 @@ describe.each(['its own engine', "another process's engine"])('a shared console 
     await start();
   });
 
-  it("prints no admin's link", () => expect(serve.url).toBe(`${origin}/`));
+  it("prints its address without an admin's sign-in link", () => expect(serve.url).toBe(`${origin}/`));
 
-  it('gives a browser the name and the role of its link', async () => {
+  it('gives a browser the name and the role of its sign-in link', async () => {
     const { client, socket } = await connectTab(origin, await useLink(await state.add('wall', 'viewer')));
     expect(await client.console.me()).toEqual({ name: 'wall', role: 'viewer' });
     await expect(client.people.add({ name: 'eve', role: 'admin' })).rejects.toMatchObject({
@@ -151,7 +151,7 @@ describe('single sign-on', () => {
   });
   afterAll(() => provider.stop());
 
-  it('says that the provider is down, while personal links work, and recovers without a restart', async () => {
+  it('reports a provider that is down, keeps personal links working, and recovers without a restart', async () => {
     expect(await (await post('/sso/start')).json()).toEqual({ reason: 'providerDown', hasSso: true, command: null });
     await expect.poll(serve.said).toMatch(/ECONNREFUSED/);
     await useLink(await state.add('ada@example.org', 'admin'));
@@ -159,13 +159,13 @@ describe('single sign-on', () => {
     await expect.poll(async () => (await post('/sso/start', '', '192.0.2.0')).status, { interval: 500 }).toBe(200);
   });
 
-  it('admits a verified address on the list, and the highest role of a group', async () => {
+  it('admits a listed, verified email address, or a member with the highest role of their groups', async () => {
     expect(await signIn(ada)).toEqual({ name: 'ada@example.org', role: 'admin' });
     const bob = { sub: 'b', email: 'bob@example.org', email_verified: true, groups: ['cn=sre', 'dev', 'sales'] };
     expect(await signIn(bob)).toEqual({ name: 'bob@example.org', role: 'operator' });
   });
 
-  it('refuses everybody else, and never takes an unverified address for a name', async () => {
+  it('refuses a person without a role, and never uses an unverified email address as a name', async () => {
     const eve = { sub: 'e', email: 'eve@example.org', email_verified: true, groups: ['sales'] };
     expect(await signIn(eve)).toMatchObject({ reason: 'noRole', name: 'eve@example.org' });
     const impostor = { ...ada, sub: 'X', email_verified: false };
@@ -181,7 +181,7 @@ describe('single sign-on', () => {
     expect(serve.said()).not.toContain(SSO_CLIENT.clientSecret);
   });
 
-  it("limits one address's failures, but no other address, and not a proxy that names none", async () => {
+  it('rate-limits failures per client address, but not if the proxy forwards no address', async () => {
     for (const address of ['198.51.100.1', ''])
       for (let failures = 0; failures < 20; failures++) await post('/sso/finish?code=x&state=y', '', address);
     expect(await signIn(ada, '198.51.100.1')).toMatchObject({ reason: 'tooManyFailures' });
@@ -189,7 +189,7 @@ describe('single sign-on', () => {
   });
 });
 
-describe('the options of serve', () => {
+describe('synod serve', () => {
   const state = useStateDir();
 
   it.each([
@@ -202,12 +202,12 @@ describe('the options of serve', () => {
     ['--tls-cert /dev/null', /need each other/],
     ['--tls-cert /dev/null --tls-key /dev/null', /in PEM/],
     ['--oidc-role dev=viewer', /single sign-on needs/],
-  ])('refuse %s', async (flags, message) => {
+  ])('refuses the options %s', async (flags, message) => {
     const { code, result } = await state.run('serve', ...flags.split(' '));
     expect({ code, result }).toMatchObject({ code: 2, result: { error: { message: expect.stringMatching(message) } } });
   });
 
-  it('serve TLS under the name in --url, and say when the port is taken', async () => {
+  it('serves TLS under the name in --url, and reports a port that is in use', async () => {
     const { cert, key } = writeCertificate(state.folder, 'synod.test');
     const port = String((await freePorts(1))[0]);
     const origin = `https://synod.test:${port}`;

@@ -59,7 +59,7 @@ describe.runIf(hasChromium && hasNginx)('a browser behind nginx', { timeout: 120
     await expect.poll(connections, { interval: 500 }).toBe(1);
   }
 
-  it('uses a link only at a click, reconnects after a restart, and leaves when its person is removed', async () => {
+  it('redeems a link only on a click, reconnects after a restart, and is signed out on removal', async () => {
     const link = (await commands.run('people', 'add', 'wall', '--role', 'viewer')).result['url'] as string;
     const signIn = (page: Page) => page.getByRole('button', { name: 'Sign in this browser' });
     const preview = await open(link);

@@ -22,7 +22,7 @@ test.for([
   [50, 'recover: Save the data that exists only in memory'],
   [55, 'restoreAsNew: Report the hosts that did not respond'],
   [60, 'rotation: Install the intermediate CA'],
-] as const)('the opening of seed %i leads to "%s", and breaks no promise', options, async ([first, step]) => {
+] as const)('seed %i reaches the step "%s", and violates no invariant', options, async ([first, step]) => {
   let begun = 0;
   // An operator may change their mind before that step.
   for (let day = 0; day < 10 && begun === 0; day++) {
@@ -32,7 +32,7 @@ test.for([
   }
   expect(begun).toBeGreaterThan(0);
 });
-test('days with restores to a moment break no promise', options, async () => {
+test('simulations with point-in-time restores violate no invariant', options, async () => {
   let checks = 0;
   for (const seed of [4, 17]) {
     const [outcome] = await seeds.run({ seed, count: 1 });
@@ -42,7 +42,7 @@ test('days with restores to a moment break no promise', options, async () => {
   expect(checks).toBeGreaterThan(0);
 });
 
-test('days with an interrupted recovery break no promise', options, async () => {
+test('simulations with an interrupted recovery violate no invariant', options, async () => {
   const outcomes = [];
   for (const day of [8, 17, 62]) outcomes.push(...(await seeds.run({ seed: FIRST_FRESH_SEED + day, count: 1 })));
   expect(outcomes.filter(({ violation }) => violation !== null)).toEqual([]);
@@ -51,13 +51,13 @@ test('days with an interrupted recovery break no promise', options, async () => 
   );
 });
 
-test.for(seeds.controls)('the known seed of %s finds its harm, and passes with the guard', options, async (control) => {
+test.for(seeds.controls)('the known seed of %s fails only without its guard', options, async (control) => {
   const [seed, invariant] = KNOWN_SEEDS[control] ?? assert.fail('the control has no known seed');
   expect(await seeds.run({ seed, count: 1, control })).toMatchObject([{ violation: { invariant } }]);
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
 
-test.for([600_666, 600_687])('seed %i offers no abandonment once the new data has served', options, async (seed) => {
+test.for([600_666, 600_687])('seed %i offers no abandonment after serving new data', options, async (seed) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
 
@@ -95,7 +95,7 @@ test.for([
   ['a source is destroyed before its standby has reached any host', 1_637_211_118],
   ['a console that has missed a recovery does not replace the CA on its former members', 1_637_211_405],
   ['a source is not destroyed while its standby lacks a revocation', 1_637_211_454],
-] as const)('%s', options, async ([, seed]) => {
+] as const)('no invariant is violated in this scenario: %s', options, async ([, seed]) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
 
@@ -103,7 +103,7 @@ test.for([
   1_000_100_124, 1_081_490_193, 1_081_490_379, 1_081_490_409, 1_081_490_667, 1_500_000_201, 1_500_000_402,
   1_500_000_585, 1_500_000_819, 1_500_000_867,
 ])(
-  "the advice ends in seed %i, where one console's recovery serves beside another's attempts",
+  "following the advice resolves seed %i, where one console's recovery competes with another's",
   options,
   async (seed) => {
     expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);

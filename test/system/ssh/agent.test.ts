@@ -1,4 +1,4 @@
-/** Logging in as operators do: agents, several keys, passphrases and questions, against a real sshd and a real ssh-agent. */
+/** SSH logins with agents, several keys, passphrases and prompts, against a real sshd and a real ssh-agent. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';
@@ -28,7 +28,7 @@ import {
 const canRun = hasSshd && existsSync('/usr/bin/ssh-agent');
 it.for(canRun ? [] : [`skipped: no ${SSHD} or ssh-agent here`])('%s', (_reason, { skip }) => skip());
 
-describe.runIf(canRun)('logging in', { timeout: 60_000 }, () => {
+describe.runIf(canRun)('an SSH login', { timeout: 60_000 }, () => {
   let place: SshServer;
   let folder: string;
   let agent: ChildProcess;
@@ -76,7 +76,7 @@ describe.runIf(canRun)('logging in', { timeout: 60_000 }, () => {
     }
   }
 
-  it('offers the configured key of a full agent first', async () => {
+  it('offers the configured key first if the agent has many keys', async () => {
     const client = join(place.folder, 'client');
     home.write(host(`IdentityFile ${client}.pub`));
     expect(await attempt(await home.target('db1'))).toBeNull();
@@ -89,7 +89,7 @@ describe.runIf(canRun)('logging in', { timeout: 60_000 }, () => {
     }
   });
 
-  it('keeps to the configured keys with IdentitiesOnly', async () => {
+  it('uses only the configured keys with IdentitiesOnly', async () => {
     home.write(host(`IdentitiesOnly yes\n IdentityFile ${key('a')}\n IdentityFile ${join(place.folder, 'client')}`));
     expect(await attempt(await home.target('db1'))).toBeNull();
     home.write(host(`IdentitiesOnly yes\n IdentityFile ${key('a')}`));
@@ -97,7 +97,7 @@ describe.runIf(canRun)('logging in', { timeout: 60_000 }, () => {
     expect(error).toMatchObject({ kind: 'authFailed' });
   });
 
-  it('asks the agent that IdentityAgent names, or none', async () => {
+  it('uses the agent that IdentityAgent names, or none', async () => {
     const client = join(place.folder, 'client');
     home.write(host(`IdentityAgent ${join(folder, 'gone')}\n IdentityFile ${client}.pub`));
     expect(await attempt(await home.target('db1'))).toMatchObject({ kind: 'authFailed' });
@@ -107,7 +107,7 @@ describe.runIf(canRun)('logging in', { timeout: 60_000 }, () => {
     expect(await attempt(await home.target('db1'))).toMatchObject({ kind: 'authFailed' });
   });
 
-  it('asks for the passphrase of a key once for all its hosts, again when it was wrong, and never shows it', async () => {
+  it("asks for a key's passphrase once for all hosts, again if it was wrong, and never shows it", async () => {
     const prompts = new PromptQueue();
     const sources = { secrets: memorySecretStore(), prompts, answered: new Map<string, string>() };
     const watching = new AbortController();
@@ -143,7 +143,7 @@ describe.runIf(canRun)('logging in', { timeout: 60_000 }, () => {
     await answering;
   });
 
-  it('says so where nobody is there to give the passphrase', async () => {
+  it('fails with passphraseNeeded if nobody can be asked for the passphrase', async () => {
     home.write(host(`IdentityAgent none\n IdentityFile ${key('locked')}`));
     expect(await attempt(await home.target('db1', { secrets: nobody }))).toMatchObject({
       kind: 'passphraseNeeded',
@@ -152,8 +152,8 @@ describe.runIf(canRun)('logging in', { timeout: 60_000 }, () => {
   });
 });
 
-describe('questions of a host', () => {
-  it('reach a person, each with its text', async () => {
+describe('keyboard-interactive questions', () => {
+  it('are shown to the user, each with its text', async () => {
     const hostKey = generateSshKeyPair();
     const server = new ssh2.Server({ hostKeys: [hostKey.private] }, (client) => {
       client.on('error', () => {});

@@ -1,4 +1,4 @@
-/** The built-in client keeps to the algorithm settings of ssh_config. The server's log shows what was used. */
+/** The built-in client obeys the algorithm settings of ssh_config. The server's log shows what was used. */
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -88,13 +88,13 @@ describe.runIf(hasRecentSshd)('with algorithm settings', () => {
   // The host also has an ECDSA key, which is not known.
   describe.each(['builtin', 'openssh'] as const)('the %s client', (transport) => {
     it.each(['ecdsa-sha2-nistp256,ssh-ed25519', '^ecdsa-sha2-nistp256'])(
-      'asks for a known key with %s',
+      'negotiates the type of the known host key with HostKeyAlgorithms %s',
       async (list) => {
         expect(await logIn(`HostKeyAlgorithms ${list}`, transport)).toContain('kex: host key algorithm: ssh-ed25519');
       },
     );
 
-    it('names an algorithm that works, if only the RSA key is known and the setting has only SHA-1 for it', async () => {
+    it('suggests rsa-sha2-512 if only the RSA host key is known and the setting allows only SHA-1 for it', async () => {
       const onlyRsa = join(folder, 'known_rsa');
       writeFileSync(onlyRsa, `[127.0.0.1]:${host.target.port} ${readFileSync(join(folder, 'rsa.pub'), 'utf8')}`);
       const using = (list: string) => logIn(`UserKnownHostsFile ${onlyRsa}\nHostKeyAlgorithms ${list}`, transport);
@@ -105,7 +105,7 @@ describe.runIf(hasRecentSshd)('with algorithm settings', () => {
       expect(await using('ssh-rsa,ssh-ed25519,rsa-sha2-512')).toContain('kex: host key algorithm: rsa-sha2-512');
     });
 
-    it('names the setting if it allows no known key', async () => {
+    it('names HostKeyAlgorithms as the cause if it allows no known host key', async () => {
       await expect(logIn('HostKeyAlgorithms ecdsa-sha2-nistp256', transport)).rejects.toMatchObject({
         kind: 'badConfiguration',
         problem: expect.stringMatching(/^HostKeyAlgorithms .* does not allow its known key \(ssh-ed25519/),

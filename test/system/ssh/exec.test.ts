@@ -46,7 +46,7 @@ const servers = [
 
 it.for(hasSshd ? [] : [`skipped: no ${SSHD} here to test against`])('%s', (_reason, { skip }) => skip());
 
-describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
+describe.each(servers.filter(({ here }) => here))('an SSH connection over $name', ({ start }) => {
   let place: SshServer;
   let connection: HostConnection;
   const pool = new SshPool({ knownHostsPaths: [] });
@@ -59,12 +59,12 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
     await place.stop();
   });
 
-  it('gives output, errors and exit codes apart', async () => {
+  it('returns stdout, stderr and the exit code separately', async () => {
     const result = await connection.exec(sh`echo out; echo err >&2; exit 3`, { expectedExitCodes: [0, 3] });
     expect(result).toEqual({ exitCode: 3, stdout: 'out\n', stderr: 'err\n' });
   });
 
-  it('throws for an exit code that was not expected, with everything an operator needs', async () => {
+  it('throws for an unexpected exit code, with host, command, stderr and next step', async () => {
     const running = connection.exec(sh`echo ${'no such thing'} >&2; exit 7`);
     await expect(running).rejects.toMatchObject({
       kind: 'commandFailed',
@@ -76,7 +76,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
     });
   });
 
-  it('tells a signal from an exit code', async () => {
+  it('distinguishes death by a signal from an exit code', async () => {
     await expect(connection.exec(sh`kill -KILL $$`)).rejects.toMatchObject({ kind: 'commandFailed', exitCode: null });
   });
 
@@ -93,16 +93,16 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
     expect([stdout.replaceAll('out\n', ''), stderr.replaceAll('err\n', '')]).toEqual(['', '']);
   });
 
-  it('refuses endless output', async () => {
+  it('fails a command whose output exceeds the limit', async () => {
     await expect(connection.exec(sh`yes`, { maxOutputBytes: 1000 })).rejects.toMatchObject({ kind: 'outputTooLarge' });
   });
 
-  it('says that the outcome is unknown when the time is up, and goes on working', async () => {
+  it('reports an unknown outcome after a timeout, and stays usable', async () => {
     await expect(connection.exec(sh`sleep 15`, { timeoutMs: 400 })).rejects.toMatchObject({ kind: 'outcomeUnknown' });
     expect((await connection.exec(sh`echo still`)).stdout).toBe('still\n');
   });
 
-  describe('a script with 4 s of patience', () => {
+  describe('a script with a 4 s inactivity timeout', () => {
     /** The test advances the clock, because a busy host needs any time to compute and to report its use of the CPU. */
     async function runForSixSeconds(eachSecond: string) {
       const folder = mkdtempSync(join(place.folder, 'patience-'));
@@ -136,11 +136,11 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
     it.each([
       ['prints', PRINT],
       ['computes', COMPUTE],
-    ])('is waited for as long as it %s', async (_, eachSecond) => {
+    ])('keeps running as long as it %s', async (_, eachSecond) => {
       expect(await runForSixSeconds(eachSecond)).toMatchObject({ value: { exitCode: 0 } });
     });
 
-    it('is given up if it does neither', async () => {
+    it('times out if it neither prints nor computes', async () => {
       expect(await runForSixSeconds(':')).toMatchObject({
         reason: {
           kind: 'outcomeUnknown',
@@ -150,7 +150,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
     });
   });
 
-  it('stops waiting when the caller does', async () => {
+  it("aborts a command when the caller's signal fires", async () => {
     const controller = new AbortController();
     const running = connection.exec(sh`sleep 15`, { signal: controller.signal });
     controller.abort();
@@ -165,7 +165,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
     expect(results.map(({ stdout }) => Number(stdout))).toEqual(numbers);
   }, 120_000);
 
-  it('keeps a long-lived channel both ways until it ends', async () => {
+  it('keeps a long-lived channel open in both directions until it exits', async () => {
     const channel = await connection.channel(sh`while read -r line; do echo "got $line"; done; exit 5`);
     const lines: string[] = [];
     channel.stdout.setEncoding('utf8').on('data', (text: string) => lines.push(text));
@@ -176,7 +176,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
     expect(await channel.exited).toEqual({ exitCode: 5, signal: null, error: null });
   });
 
-  describe('upload', () => {
+  describe('an upload', () => {
     const content = randomBytes(12_000_000);
     const request = (name: string, bytes: Buffer = content): UploadRequest => {
       const localPath = join(place.folder, `source-${name}-${bytes === content ? 'usual' : 'own'}`);
@@ -184,7 +184,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       return { localPath, remotePath: join(place.folder, 'up', name, 'file'), mode: 0o750 };
     };
 
-    it('puts a file in place with its mode, and the second time does nothing', async () => {
+    it('writes a file with its mode, and does nothing the second time', async () => {
       const first = await uploadOverSsh(connection, request('plain'));
       expect(first).toMatchObject({ outcome: 'uploaded', totalBytes: content.length, resumedFromBytes: 0 });
       const path = request('plain').remotePath;
@@ -196,7 +196,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       expect(await uploadOverSsh(connection, request('plain'))).toMatchObject({ outcome: 'unchanged' });
     });
 
-    it('replaces another file of the same size', async () => {
+    it('replaces a different file of the same size', async () => {
       await uploadOverSsh(connection, request('other', Buffer.alloc(content.length)));
       expect(await uploadOverSsh(connection, request('other'))).toMatchObject({ outcome: 'uploaded' });
       expect(readFileSync(request('other').remotePath).equals(content)).toBe(true);
@@ -224,12 +224,12 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       expect(readFileSync(localPath).equals(content)).toBe(true);
     });
 
-    it('takes an empty file', async () => {
+    it('writes an empty file', async () => {
       await uploadOverSsh(connection, request('empty', Buffer.alloc(0)));
       expect(statSync(request('empty').remotePath).size).toBe(0);
     });
 
-    it('goes on where an interrupted one stopped', async () => {
+    it('resumes where an interrupted one stopped', async () => {
       const other = new SshPool({ knownHostsPaths: [] });
       const doomed = await other.connection(place.target);
       const cut = uploadOverSsh(doomed, {
@@ -254,7 +254,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       expect(readFileSync(request('resumed').remotePath).equals(content)).toBe(true);
     });
 
-    it('goes on where an interrupted one stopped that was compressed', async () => {
+    it('resumes an interrupted compressed upload', async () => {
       // Shrinks only by half, so that the rest cannot be under way when the connection is cut.
       const text = Buffer.from(content.toString('hex'));
       const order: UploadRequest = { ...request('shortened', text), compress: true };
@@ -269,7 +269,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       expect(readFileSync(order.remotePath).equals(text)).toBe(true);
     });
 
-    it.each(['before', 'while'])('keeps the file whole if an earlier receiver finishes %s it sends', async (when) => {
+    it.each(['before', 'while'])('keeps the file intact if another upload finishes %s it sends', async (when) => {
       const order = request(`overtaken-${when}`);
       const part = `${order.remotePath}.part`;
       await connection.exec(sh`mkdir -p ${join(part, '..')}`);
@@ -286,7 +286,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       expect(existsSync(part)).toBe(false);
     });
 
-    it('copies what the host has elsewhere, and sends it where that is another file', async () => {
+    it('copies an identical file that the host already has, instead of sending it', async () => {
       const alsoAt = join(place.folder, 'up/elsewhere');
       for (const [there, resumedFromBytes] of [
         [content, content.length],
@@ -299,7 +299,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       }
     });
 
-    it('throws a corrupted part away and sends everything', async () => {
+    it('discards a corrupted partial file and sends everything', async () => {
       const { remotePath } = request('corrupted');
       await connection.exec(sh`mkdir -p ${join(remotePath, '..')}`);
       writeFileSync(`${remotePath}.part`, randomBytes(1000));
@@ -310,14 +310,14 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       expect(readFileSync(remotePath).equals(content)).toBe(true);
     });
 
-    it('puts nothing in place whose digest is wrong', async () => {
+    it('leaves no file if the digest is wrong', async () => {
       const wrong = uploadOverSsh(connection, { ...request('wrong'), sha256: '0'.repeat(64) });
       await expect(wrong).rejects.toMatchObject({ kind: 'uploadCorrupted' });
       const { remotePath } = request('wrong');
       expect([existsSync(remotePath), existsSync(`${remotePath}.part`)]).toEqual([false, false]);
     });
 
-    it('says so when the disk of the host is full, and removes the part', async ({ skip }) => {
+    it('reports a full disk on the host, and removes the partial file', async ({ skip }) => {
       const disk = join(place.folder, 'disk');
       const mount = sh`mkdir -p ${disk} && mount -t tmpfs -o size=1m tmpfs ${disk}`;
       const mounted = await connection.exec(mount, { expectedExitCodes: [0, 1, 32] });
@@ -333,7 +333,7 @@ describe.each(servers.filter(({ here }) => here))('over $name', ({ start }) => {
       }
     });
 
-    it('names a local file that is not there', async () => {
+    it('reports a missing local file', async () => {
       const missing = uploadOverSsh(connection, {
         ...request('missing'),
         localPath: join(place.folder, 'nowhere'),

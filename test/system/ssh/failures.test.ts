@@ -1,4 +1,4 @@
-/** Every way in which a host cannot be reached, is not the one it should be, or goes away. */
+/** Every way in which a host can be unreachable, fail verification, or disconnect. */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -58,41 +58,41 @@ async function failure(of: SshTarget, connectTimeoutMs = 3000): Promise<SshError
 it.skipIf(!hasSshd).for([
   ['PubkeyAcceptedAlgorithms ecdsa-sha2-nistp256', /forbids Ed25519|does not accept keys of type ssh-ed25519/],
   ['KexAlgorithms sntrup761x25519-sha512@openssh.com', /no key exchange algorithm.*the system's ssh/s],
-] as const)('a host with "%s" has that named', async ([line, named], { onTestFinished }) => {
+] as const)('the algorithm mismatch is named for a host with "%s"', async ([line, named], { onTestFinished }) => {
   const place = await startOpenSsh(line);
   onTestFinished(place.stop);
   const { problem, nextStep } = await failure(place.target, 20_000);
   expect(`${problem} ${nextStep}`).toMatch(named);
 });
 
-describe('a host that cannot be reached', () => {
-  it('refuses the connection', async () => {
+describe('connecting to an unreachable host', () => {
+  it('reports a refused connection', async () => {
     expect(await failure({ ...target, port: await freePort(), address: '127.0.0.1' })).toMatchObject({
       kind: 'refused',
     });
   });
 
-  it('is called by its name in the fleet first', async () => {
+  it("gives an error that begins with the host's name in the fleet", async () => {
     const at = { ...target, name: 'alpha', port: await freePort(), address: '127.0.0.1' };
     const { host, message } = await failure(at);
     expect(host).toBe(`alpha (${target.user}@127.0.0.1:${at.port})`);
     expect(message.startsWith(`${host}: connection refused`)).toBe(true);
   });
 
-  it('has no such name', async () => {
+  it('reports a name that does not resolve', async () => {
     const error = await failure({ ...target, address: 'no-such-host.invalid' });
     expect(error).toMatchObject({ kind: 'unreachable' });
     expect(error.message).toContain('no-such-host.invalid');
   });
 
-  it('accepts and then says nothing, like a frozen one', async () => {
+  it('times out if the host accepts the connection but sends nothing', async () => {
     const { server, port } = await startSilent();
     const error = await failure({ ...target, address: '127.0.0.1', port }, 200);
     server.close();
     expect(error).toMatchObject({ kind: 'timeout', problem: expect.stringContaining('handshake') as string });
   });
 
-  it('lets us in and ends the connection in the same packet', async () => {
+  it('reports a lost connection if the host accepts the login and disconnects in the same packet', async () => {
     const server = await startHastyServer();
     const knownHostsPath = join(folder, 'hasty');
     await writeFile(knownHostsPath, server.knownHosts);
@@ -109,7 +109,7 @@ describe('a host that cannot be reached', () => {
     server.close();
   });
 
-  it('is given up when the caller says so', async () => {
+  it("is aborted when the caller's signal fires", async () => {
     const { server, port } = await startSilent();
     const pool = new SshPool({ knownHostsPaths: [] });
     const controller = new AbortController();
@@ -121,8 +121,8 @@ describe('a host that cannot be reached', () => {
   });
 });
 
-describe('host keys', () => {
-  it('asks about an unknown key with its fingerprint, and takes it once that is confirmed', async () => {
+describe('host key verification', () => {
+  it('reports an unknown key with its fingerprint, and trusts it once that is confirmed', async () => {
     const knownHostsPath = join(folder, 'own', 'known_hosts');
     const error = await failure({ ...target, knownHostsPath });
     expect(error).toMatchObject({ kind: 'hostKeyUnknown' });
@@ -156,7 +156,7 @@ describe('host keys', () => {
     expect(await failure({ ...target, knownHostsPath })).toMatchObject({ kind: 'hostKeyRevoked' });
   });
 
-  it.runIf(hasSshd)('asks a host with several keys for the one that is known', async () => {
+  it.runIf(hasSshd)('negotiates the known key with a host that has several', async () => {
     const place = await startOpenSsh();
     const key = readFileSync(join(place.folder, 'host-ecdsa.pub'), 'utf8');
     const knownHostsPath = join(place.folder, 'ecdsa-only');
@@ -169,7 +169,7 @@ describe('host keys', () => {
 });
 
 describe('logging in', () => {
-  it('says which keys were tried when none is right', async () => {
+  it('says which keys were tried when none is accepted', async () => {
     const path = join(folder, 'stranger');
     execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', path]);
     const error = await failure({
@@ -184,7 +184,7 @@ describe('logging in', () => {
     expect(error.message).toContain('stranger: refused');
   });
 
-  it('looks at the only key before it contacts the host', async () => {
+  it('reports an unusable key file before it contacts the host', async () => {
     const noKey = join(folder, 'no-key');
     await writeFile(noKey, 'hello');
     const publicKey = join(folder, 'key.pub');
@@ -205,7 +205,7 @@ describe('logging in', () => {
       });
   });
 
-  it('says so when there is no agent to ask', async () => {
+  it('reports a missing SSH agent', async () => {
     const error = await failure({ ...target, auth: [{ kind: 'agent', socket: join(folder, 'no-agent') }] });
     expect(error).toMatchObject({ kind: 'authFailed', message: expect.stringContaining('SSH agent') as string });
   });
@@ -224,7 +224,7 @@ describe('logging in', () => {
     expect(await failure({ ...target, auth: [{ kind: 'key', path }] })).toMatchObject(needed);
   });
 
-  it.each(['password', 'keyboard-interactive'] as const)('takes a password by %s', async (method) => {
+  it.each(['password', 'keyboard-interactive'] as const)('succeeds with a password over %s', async (method) => {
     const { port, close } = await startPasswordServer(method);
     const by = (password: string): SshTarget => ({
       ...target,
@@ -250,8 +250,8 @@ describe('logging in', () => {
   });
 });
 
-describe('a host that goes away', () => {
-  it('is reported, waits out its back-off, and is used again when it is back', async () => {
+describe('a connection to a host', () => {
+  it('reports its loss, backs off, and reconnects when the host is back', async () => {
     const pool = new SshPool({ knownHostsPaths: [] });
     const connection = await pool.connection(target);
     const states: HostConnectionState['kind'][] = [];
@@ -272,7 +272,7 @@ describe('a host that goes away', () => {
     pool.close();
   });
 
-  it('does not try again by itself what the operator has to decide', async () => {
+  it('is not retried automatically after an unknown host key', async () => {
     const pool = new SshPool({ knownHostsPaths: [] });
     const stranger = { ...target, knownHostsPath: join(folder, 'empty') };
     await expect(pool.connection(stranger)).rejects.toMatchObject({ kind: 'hostKeyUnknown' });
@@ -287,7 +287,7 @@ describe('a host that goes away', () => {
     pool.close();
   });
 
-  it('is noticed by its silence', async () => {
+  it('is marked as lost when keep-alives go unanswered', async () => {
     const pool = new SshPool({ knownHostsPaths: [], keepaliveIntervalMs: 50 });
     const connection = await pool.connection(target);
     const pid = (await labStatus(root)).serverPid ?? Number.NaN;
@@ -298,8 +298,8 @@ describe('a host that goes away', () => {
   });
 });
 
-describe('a host that went before the console does', () => {
-  it('does not keep the process', async () => {
+describe('closing the pool while a host is frozen', () => {
+  it('closes the socket, so that the process can exit', async () => {
     const open = () => process.getActiveResourcesInfo().filter((kind) => kind === 'TCPSocketWrap').length;
     const before = open();
     const pool = new SshPool({ knownHostsPaths: [] });
@@ -313,8 +313,8 @@ describe('a host that went before the console does', () => {
   });
 });
 
-describe('after sleep or a change of network', () => {
-  it('gives a dead connection up at once, keeps one that lives, and waits no back-off out', async () => {
+describe('after sleep or a network change, the pool', () => {
+  it('drops a dead connection at once, keeps a live one, and reconnects without back-off', async () => {
     const pool = new SshPool({ knownHostsPaths: [], keepaliveIntervalMs: 600_000, probeTimeoutMs: 500 });
     const connection = await pool.connection(target);
     const states: string[] = [];

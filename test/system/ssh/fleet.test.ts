@@ -50,7 +50,7 @@ describe.runIf(hasSshd)('hosts of ~/.ssh/config', { timeout: 60_000 }, () => {
     await cleanUp(stateDir);
   });
 
-  it('are listed without patterns, as ssh would reach them', async () => {
+  it('are listed with their resolved address and jump host, without wildcard patterns', async () => {
     const listed = await engine.client.hosts.listConfigured();
     expect(
       listed.map(({ alias, address, port, via, inFleetAs }) => ({ alias, address, port, via, inFleetAs })),
@@ -66,7 +66,7 @@ describe.runIf(hasSshd)('hosts of ~/.ssh/config', { timeout: 60_000 }, () => {
     ]);
   });
 
-  it('are added under their alias, and what they need is asked of who watches', async () => {
+  it('are added under their alias, and their passphrase prompt reaches the console', async () => {
     const { client } = engine;
     const { address, port, user } = await client.hosts.resolve({ alias: 'db1' });
     const host = { name: 'db1', address, port, user, auth: { kind: 'default' }, alias: 'db1' } as const;
@@ -96,7 +96,7 @@ describe.runIf(hasSshd)('hosts of ~/.ssh/config', { timeout: 60_000 }, () => {
     expect(readFileSync(join(stateDir, 'fleet.db')).includes('open sesame')).toBe(false);
   });
 
-  it('are known again under another name that leads there by the same way', async () => {
+  it('are recognised under a second alias with the same address and route', async () => {
     const { client } = engine;
     write(hostLines('gate', gate) + hostLines('gate2', gate) + hostLines('inner', gate, 'ProxyJump gate'));
     const { address, port, user } = await client.hosts.resolve({ alias: 'gate' });
@@ -109,7 +109,7 @@ describe.runIf(hasSshd)('hosts of ~/.ssh/config', { timeout: 60_000 }, () => {
     ]);
   });
 
-  it('say so when the configuration cannot be read', async () => {
+  it('fail the host check if their configuration is invalid', async () => {
     write('Host bad\n Port many\n');
     const host = {
       name: 'bad',
@@ -127,7 +127,7 @@ describe.runIf(hasSshd)('hosts of ~/.ssh/config', { timeout: 60_000 }, () => {
     expect(items.find(({ verdict }) => verdict === 'fail')?.found).toContain('"soon" is not a duration');
   });
 
-  it('are listed but for one that cannot be read', async () => {
+  it("are still listed if another host's entry is invalid", async () => {
     write('Host sound\n HostName 127.0.0.1\nHost odd\n HostName 127.0.0.2\n IdentityFile ${NO_SUCH_VARIABLE}/key\n');
     const listed = await engine.client.hosts.listConfigured();
     expect(listed.map(({ alias }) => alias)).toEqual(['sound']);

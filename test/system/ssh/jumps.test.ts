@@ -80,14 +80,14 @@ describe.runIf(hasSshd)('jump hosts', { timeout: 60_000 }, () => {
     expect(logins(gate) - before).toBe(1);
   });
 
-  it('stand behind each other', async () => {
+  it('can be chained', async () => {
     const before = [logins(gate), logins(second)];
     const connection = await pool.connection(await home.target('far'));
     expect((await connection.exec(sh`echo there`)).stdout).toBe('there\n');
     expect([logins(gate) - (before[0] ?? 0), logins(second) - (before[1] ?? 0)]).toEqual([1, 1]);
   });
 
-  it('are made again with the host behind them', async () => {
+  it('are reconnected when the connection to the host behind them is lost', async () => {
     const connection = await pool.connection(await home.target('db1'));
     // The parent of what runs is the sshd that serves this connection.
     await connection.exec(sh`kill -KILL $PPID; sleep 1`).catch(() => {});
@@ -95,7 +95,7 @@ describe.runIf(hasSshd)('jump hosts', { timeout: 60_000 }, () => {
     expect((await connection.exec(sh`echo again`)).stdout).toBe('again\n');
   });
 
-  it('have keys of their own, asked about and trusted like any other', async () => {
+  it('have their own host keys, which are confirmed like any other', async () => {
     writeFileSync(home.knownHostsPath, knownLines(db1));
     const error = await failure('db1');
     expect(error).toMatchObject({ kind: 'hostKeyUnknown', host: expect.stringMatching(/^db1 /) as string });
@@ -107,7 +107,7 @@ describe.runIf(hasSshd)('jump hosts', { timeout: 60_000 }, () => {
     await pool.connection(await home.target('db1'));
   });
 
-  it('do not vouch for the host behind them', async () => {
+  it('do not replace host key verification of the host behind them', async () => {
     writeFileSync(home.knownHostsPath, knownLines(gate));
     expect(await failure('db1')).toMatchObject({
       kind: 'hostKeyUnknown',
@@ -119,7 +119,7 @@ describe.runIf(hasSshd)('jump hosts', { timeout: 60_000 }, () => {
     expect(await failure('db1')).toMatchObject({ kind: 'hostKeyChanged' });
   });
 
-  it('say when they may not, or cannot, connect on', async () => {
+  it('are named in the error if they may not or cannot reach the target', async () => {
     expect((await failure('closed')).problem).toMatch(
       /^jump host db2 .*: it is not allowed to connect to 127\.0\.0\.4/,
     );
@@ -127,7 +127,7 @@ describe.runIf(hasSshd)('jump hosts', { timeout: 60_000 }, () => {
     expect((await failure('gone')).problem).toMatch(/^jump host gate .*: it cannot connect to 127\.0\.0\.9 port 9/);
   });
 
-  it('that hang block nobody who does not need them', async () => {
+  it('that hang do not delay connections to other hosts', async () => {
     const { server, port } = await startSilent();
     home.write(
       `Host frozen\n HostName 127.0.0.1\n Port ${port}\n${hostLines('gate', gate)}${hostLines('db1', db1)}` +
@@ -141,12 +141,12 @@ describe.runIf(hasSshd)('jump hosts', { timeout: 60_000 }, () => {
     server.close();
   });
 
-  it('that lead back to themselves are refused', async () => {
+  it('that form a loop are refused', async () => {
     home.write('Host a\n ProxyJump b\nHost b\n ProxyJump a\n');
     await expect(home.target('a')).rejects.toMatchObject({ kind: 'badConfiguration' });
   });
 
-  it('are left out where the operator says so', async () => {
+  it('are skipped if the operator overrides ProxyJump with none', async () => {
     const before = logins(gate);
     await pool.connection(await home.target('db1', { wish: { overrides: { proxyJump: 'none' } } }));
     expect(logins(gate)).toBe(before);
@@ -176,14 +176,14 @@ describe.runIf(hasSshd)('a ProxyCommand', { timeout: 60_000 }, () => {
     expect((await connection.exec(sh`echo through`)).stdout).toBe('through\n');
   });
 
-  it('is quoted when it fails', async () => {
+  it('has its exit code and stderr in the error when it fails', async () => {
     const home = configuredHome(folder);
     home.write(hostLines('db1', place, 'ProxyCommand sh -c "echo no way to %h >&2; exit 3"'));
     const error = await pool.connection(await home.target('db1')).catch((caught: SshError) => caught);
     expect((error as SshError).problem).toContain('exited with code 3: no way to 127.0.0.6');
   });
 
-  it('is quoted when it has ended before its turn to connect came', async () => {
+  it('has its error reported even if it exited before the SSH handshake began', async () => {
     const stream = new PassThrough().on('error', () => {});
     stream.destroy(new Error('no way'));
     const options = { knownHostsPaths: [], connectTimeoutMs: 60_000, keepaliveIntervalMs: 5000, stream };

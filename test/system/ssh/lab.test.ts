@@ -1,4 +1,4 @@
-/** The embedded hosts as such: up, down, what they survive, what they leave behind, and OpenSSH's own clients against them. */
+/** The lab's embedded SSH hosts: starting, stopping, crashes, what they leave behind, and OpenSSH's clients. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -43,8 +43,8 @@ async function serverPid(): Promise<number> {
   return (await labStatus(root)).serverPid ?? Number.NaN;
 }
 
-describe('a lab', () => {
-  it('comes up once, is the same the second time, and grows', async () => {
+describe('a lab of embedded SSH hosts', () => {
+  it('starts once, is unchanged by a second start, and can grow', async () => {
     const first = await up(2);
     const pid = await serverPid();
     expect(await up(2)).toEqual(first);
@@ -62,21 +62,21 @@ describe('a lab', () => {
     expect(names).toEqual(grown.hosts.map(({ name, home }) => [name, home, home]));
   });
 
-  it('shares no address with a lab that comes up beside it', async ({ onTestFinished }) => {
+  it('shares no address with a lab that starts at the same time', async ({ onTestFinished }) => {
     const beside = await makeFolder();
     onTestFinished(async () => void (await labDown(beside)));
     const labs = await Promise.all([up(2), labUp({ root: beside, hosts: 2, server: labServer })]);
     expect(new Set(labs.flatMap(({ hosts }) => hosts.map(({ address }) => address))).size).toBe(4);
   });
 
-  it('comes up once when two ask at the same time', async () => {
+  it('starts only one server for two concurrent requests', async () => {
     const [one, other] = await Promise.all([up(2), up(2)]);
     expect(one).toEqual(other);
     const servers = (await findLabProcesses(root)).filter(({ command }) => command.includes(labServer.script));
     expect(servers).toHaveLength(1);
   });
 
-  it('comes back after kill -9 with the same ports, keys and homes, and what was detached still runs', async () => {
+  it('restarts after kill -9 with the same ports, keys and homes, and detached processes survive', async () => {
     const before = await up(2);
     const connection = await pool.connection(targetOf(before));
     const start = sh`setsid sleep 600 > /dev/null 2>&1 < /dev/null & echo kept > kept; echo $!`;
@@ -104,7 +104,7 @@ describe('a lab', () => {
     await pool.connection(targetOf(after));
   });
 
-  it('ends what a session leaves running with the session, unless it has detached itself', async () => {
+  it("kills a session's processes when it ends, unless they have detached", async () => {
     const lab = await up(1);
     const connection = await pool.connection(targetOf(lab));
     const channel = await connection.channel(sh`sleep 601 & sleep 602 & setsid sleep 603 & echo started; wait`);
@@ -118,7 +118,7 @@ describe('a lab', () => {
     expect(await sleeps()).toEqual(['sleep 603']);
   });
 
-  it.each(['', '{"kind": "listening", "ide', '[]'])('comes up again over a server.json of %j', async (damaged) => {
+  it.each(['', '{"kind": "listening", "ide', '[]'])('restarts if its server.json is damaged: %j', async (damaged) => {
     const before = await up(2);
     const pid = await serverPid();
     await writeFile(join(root, 'server.json'), damaged);
@@ -130,7 +130,7 @@ describe('a lab', () => {
     await pool.connection(targetOf(before));
   });
 
-  it.each(['', '{"root": "/', '{}'])('says how to go on with a lab.json of %j, and is taken down', async (damaged) => {
+  it.each(['', '{"root": "/', '{}'])('reports a damaged lab.json (%j), and can still be removed', async (damaged) => {
     const before = await up(1);
     await writeFile(join(root, 'lab.json'), damaged);
     const problem = { kind: 'labUnreadable', message: expect.stringContaining(`${root}/lab.json`) };
@@ -141,7 +141,7 @@ describe('a lab', () => {
     expect(await labResidue(root, { hosts: before.hosts, ports: [] })).toEqual([]);
   });
 
-  it('refuses a folder that is not its own, up and down', async () => {
+  it('refuses to start in, or remove, a directory that is not a lab', async () => {
     await mkdir(root);
     await writeFile(join(root, 'thesis.txt'), 'precious');
     await expect(up(1)).rejects.toThrow('not empty');
@@ -155,8 +155,8 @@ describe('a lab', () => {
   });
 });
 
-describe('what is left behind', () => {
-  it('is nothing after a lab was taken down, whatever ran on it', async () => {
+describe("a lab's directory and processes", () => {
+  it('are all gone after the lab is removed, whatever ran on it', async () => {
     const lab = await up(2);
     const connection = await pool.connection(targetOf(lab));
     const stubborn = sh`trap '' TERM HUP; while :; do sleep 1; done`;
@@ -169,7 +169,7 @@ describe('what is left behind', () => {
     expect(await labDown(root)).toEqual({ removed: false, processesEnded: 0 });
   });
 
-  it('is not taken down, nor brought up, by way of a copy of its folder', async () => {
+  it('cannot be started or removed through a copy of the directory', async () => {
     const lab = await up(1);
     const pid = await serverPid();
     const copy = join(folder, 'copy');
@@ -182,14 +182,14 @@ describe('what is left behind', () => {
     expect(await serverPid()).toBe(pid);
   });
 
-  it('is not kept behind a link', async () => {
+  it('are refused behind a symbolic link', async () => {
     await mkdir(join(folder, 'elsewhere'));
     await symlink(join(folder, 'elsewhere'), root);
     await expect(up(1)).rejects.toThrow('behind a symbolic link');
     await rm(root);
   });
 
-  it("leaves room for its nodes' sockets, whatever the length of the state folder", () => {
+  it("have paths short enough for the nodes' sockets, whatever the state directory's length", () => {
     for (let length = 1; length < 80; length++) {
       const home = labLayout(labRootFor(`/${'s'.repeat(length)}`)).home('host-99');
       const socket = join(home, hostLayout.nodeDir('n-aaaaaaaa'), nodeLayout.supervisorSocket);
@@ -197,13 +197,13 @@ describe('what is left behind', () => {
     }
   });
 
-  it('stays in the longer folder where an earlier release has made it', async () => {
+  it('stay in the longer path where an earlier release has created them', async () => {
     const stateDir = `${folder}/`.padEnd(MAX_LAB_ROOT_PATH_BYTES - '/lab'.length, 's');
     await mkdir(join(stateDir, 'lab'), { recursive: true });
     expect(labRootFor(stateDir)).toBe(join(stateDir, 'lab'));
   });
 
-  it('lies in a short folder of its own where the state folder is a long way down', async () => {
+  it("move to a short path of their own if the state directory's path is long", async () => {
     const long = join(folder, 'a-home-with-a-long-name'.repeat(3));
     await mkdir(long, { recursive: true });
     const place = labRootFor(long);
@@ -216,11 +216,11 @@ describe('what is left behind', () => {
     expect((await labDown(place)).removed).toBe(true);
   });
 
-  describe('is not what others have', () => {
+  describe('the check for leftovers ignores', () => {
     const other = () => join(folder, 'other');
     afterEach(async () => void (await labDown(other())));
 
-    it('another lab of this user on a port that was ours', async () => {
+    it('another lab of this user that now uses one of its ports', async () => {
       const lab = await up(2);
       const beside = await labUp({ root: other(), hosts: 2, server: labServer });
       await labDown(root);
@@ -231,7 +231,7 @@ describe('what is left behind', () => {
     });
 
     // As root we could ask whose process it is. An ordinary user cannot: so the one who looks is the other user.
-    it('a lab of another user on a port that was ours', async ({ skip }) => {
+    it("another user's lab that now uses one of its ports", async ({ skip }) => {
       if (process.getuid?.() !== 0) return skip('skipped: only root can start something as another user');
       const ours = await up(2);
       const home = join(folder, 'nobody');
@@ -245,14 +245,14 @@ describe('what is left behind', () => {
     });
   });
 
-  describe('is found', () => {
+  describe('the check for leftovers finds', () => {
     let planted: ChildProcess | null = null;
     afterEach(() => {
       planted?.kill('SIGKILL');
       planted = null;
     });
 
-    it('a process with the marker', async () => {
+    it("a process with the lab's environment variable", async () => {
       planted = spawn('sleep', ['604'], { env: { ...process.env, SYNOD_LAB_ROOT: root } });
       const what = `${planted.pid} sleep 604`;
       await eventually('it is found', async () => {
@@ -272,7 +272,7 @@ describe('what is left behind', () => {
       expect(found).toEqual([{ kind: 'socket', what: `${host?.address}:${host?.sshPort}` }]);
     });
 
-    it('a unix socket and a file below the root', async () => {
+    it("a unix socket and a file in the lab's directory", async () => {
       await mkdir(root);
       const squatter = createServer().listen(join(root, 'socket'));
       await once(squatter, 'listening');

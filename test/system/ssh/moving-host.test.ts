@@ -11,7 +11,7 @@ import { failureOf } from '../../../electron/engine/state/failures/failure.ts';
 import { FleetStore } from '../../../electron/engine/state/store/store.ts';
 import { freePorts } from '../../fixtures/free-ports.ts';
 
-it('tries the new address of a host to which something connected while it was changed', async () => {
+it('a host is reached at its new address even if a connection was attempted during the change', async () => {
   const home = mkdtempSync(join(tmpdir(), 'sy-moving-'));
   const store = new FleetStore({ path: join(home, 'fleet.db'), clock: Date.now });
   const hosts = new HostRegistry({

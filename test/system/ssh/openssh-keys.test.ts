@@ -1,4 +1,4 @@
-/** What only the system's ssh can log in with, and how it asks for what it needs: certificates, passphrases, passwords, questions. */
+/** Logins that only the system's ssh supports, and its prompts: certificates, passphrases, passwords and questions. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, writeFileSync } from 'node:fs';
@@ -86,7 +86,7 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
     `Host db1\n HostName 127.0.2.22\n Port ${port}\n User ${place.target.user}\n IdentityAgent none\n ${more}\n`;
 
   it.each(['beside its key', 'by name'])(
-    'uses a certificate (%s), to which the builtin transport points',
+    'uses a certificate (%s), for which the built-in transport recommends it',
     async (where) => {
       const certificate = where === 'by name' ? key('moved-cert.pub') : `${key('certified')}-cert.pub`;
       if (where === 'by name') execFileSync('mv', [`${key('certified')}-cert.pub`, certificate]);
@@ -104,7 +104,7 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
     },
   );
 
-  it('is what a hardware key needs', async () => {
+  it('is recommended by the built-in transport for a hardware key', async () => {
     // The public half as ssh-keygen writes it; there is no hardware here to log in with.
     writeFileSync(`${key('token')}.pub`, 'sk-ssh-ed25519@openssh.com AAAAGnNrLXNzaC1lZDI1NTE5QG9wZW5zc2guY29t ops\n');
     writeFileSync(key('token'), 'a handle that only OpenSSH reads');
@@ -115,7 +115,7 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
     expect(nextStep).toContain(`only that client can use the hardware key ${key('token')}`);
   });
 
-  it('asks for a passphrase, again when it was wrong, and never shows it', async () => {
+  it('asks for a passphrase, again if it was wrong, and never shows it', async () => {
     home.write(host(`IdentityFile ${key('locked')}`));
     const person = answering((prompt) => (prompt.wasWrong ? RIGHT : WRONG));
     const connection = await pool.connection(await target({ secrets: person.secrets }));
@@ -134,7 +134,7 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
     await person.leave();
   });
 
-  it('says so where nobody is there to give the passphrase', async () => {
+  it('fails with passphraseNeeded if nobody can be asked for the passphrase', async () => {
     home.write(host(`IdentityFile ${key('locked')}`));
     expect(await failure(await target({}))).toMatchObject({
       kind: 'passphraseNeeded',
@@ -142,7 +142,7 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
     });
   });
 
-  it('says that a hardware key waits for a touch, until it was touched', async () => {
+  it('shows that a hardware key is waiting for a touch, until it is touched', async () => {
     // ssh's own part is played: it starts the program so, and ends it once the key was touched (readpass.c, notify_start).
     const person = answering(() => '');
     const waits: boolean[] = [];
@@ -169,7 +169,7 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
     await person.leave();
   });
 
-  it('gives passwords and answers to those who ask for them', async () => {
+  it("answers password and keyboard-interactive prompts with the user's input", async () => {
     const server = await startAsking((context) => {
       if (context.method === 'password') return context.password === 'right' ? context.accept() : context.reject();
       if (context.method !== 'keyboard-interactive') return context.reject(['password', 'keyboard-interactive']);

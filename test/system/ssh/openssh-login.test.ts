@@ -67,7 +67,7 @@ describe.runIf(canRun)("a host reached with the system's ssh", { timeout: 60_000
     offeredKey,
   });
 
-  it("shows an unknown key as Synod's own SSH does, and is reached once it is trusted", async () => {
+  it('reports an unknown key like the built-in client, and connects once it is trusted', async () => {
     writeFileSync(home.knownHostsPath, '');
     const error = await failure('db1');
     expect(error.kind).toBe('hostKeyUnknown');
@@ -79,7 +79,7 @@ describe.runIf(canRun)("a host reached with the system's ssh", { timeout: 60_000
     expect((await connection.exec(sh`echo there`)).stdout).toBe('there\n');
   });
 
-  it.each(['', '@revoked '])('refuses a changed and a revoked key in the same words: %j', async (marker) => {
+  it.each(['', '@revoked '])('refuses a changed or revoked key like the built-in client: %j', async (marker) => {
     const key = readFileSync(join((marker === '' ? gate : db1).folder, 'host.pub'), 'utf8');
     writeFileSync(home.knownHostsPath, `${marker}[127.0.2.3]:${db1.target.port} ${key}`);
     const error = await failure('db1');
@@ -87,7 +87,7 @@ describe.runIf(canRun)("a host reached with the system's ssh", { timeout: 60_000
     expect(seen(error)).toEqual(seen(await failure('db1', 'builtin')));
   });
 
-  it('is reached through a jump host, whose key is asked about like any other', async () => {
+  it('is reached through a jump host, whose key is confirmed like any other', async () => {
     const connection = await pool.connection(await targetOf('behind'));
     const { stdout } = await connection.exec(sh`echo "$SSH_CONNECTION"`);
     expect(stdout.split(' ')[2]).toBe('127.0.2.3');
@@ -99,7 +99,7 @@ describe.runIf(canRun)("a host reached with the system's ssh", { timeout: 60_000
     expect(seen(error)).toEqual(seen(await failure('behind', 'builtin')));
   });
 
-  it('is known by a certificate of its own', async () => {
+  it('is verified by its host certificate and a @cert-authority entry', async () => {
     const keygen = (...args: string[]): void => void execFileSync('ssh-keygen', ['-q', ...args]);
     keygen('-t', 'ed25519', '-N', '', '-f', join(folder, 'ca'));
     const certified = await startOpenSsh('', '127.0.2.4', (at) => {
@@ -117,7 +117,7 @@ describe.runIf(canRun)("a host reached with the system's ssh", { timeout: 60_000
     await certified.stop();
   });
 
-  it('keeps to what Synod insists on, whatever the configuration says', async () => {
+  it('gets strict key checks and no forwarding or local commands, whatever ssh_config says', async () => {
     const [took, taken] = [join(folder, 'ran'), await freePort()];
     const bold = `StrictHostKeyChecking no\n PermitLocalCommand yes\n LocalCommand touch ${took}\n LocalForward ${taken} localhost:1
  ForwardAgent yes\n ControlMaster auto\n ControlPath ${join(folder, 'theirs')}\n RemoteCommand false\n RequestTTY force`;
@@ -133,13 +133,13 @@ describe.runIf(canRun)("a host reached with the system's ssh", { timeout: 60_000
     expect(await failure('db1')).toMatchObject({ kind: 'hostKeyUnknown' });
   });
 
-  it('does not take a warning about the configuration for the cause of a failure', async () => {
+  it('fails with the real cause, not with a warning about the configuration', async () => {
     home.write(`Host refuses\n HostName 127.0.2.3\n Port ${await freePort()}\n RSAAuthentication yes\n`);
     expect(await failure('refuses')).toMatchObject({ kind: 'refused' });
   });
 
   it.each(['builtin', 'openssh'] as const)(
-    'keeps to RefuseConnection, RevokedHostKeys and --via none: %s',
+    'obeys RefuseConnection, RevokedHostKeys and --via none: %s',
     async (way) => {
       const list = join(folder, 'revoked');
       home.write(
@@ -170,7 +170,7 @@ describe.runIf(canRun)("a host reached with the system's ssh", { timeout: 60_000
     },
   );
 
-  it('fails as one that is not there', async () => {
+  it('reports a refused port, an unknown name and a bad configuration distinctly', async () => {
     home.write(
       `Host refuses\n HostName 127.0.2.3\n Port ${await freePort()}\nHost nowhere\n HostName no-such-host.invalid\n` +
         `${hostLines('gate', gate)}Host cut\n HostName 127.0.2.9\n Port 9\n ProxyJump gate`,
@@ -182,7 +182,7 @@ describe.runIf(canRun)("a host reached with the system's ssh", { timeout: 60_000
     expect(await failure('gate')).toMatchObject({ kind: 'badConfiguration' });
   });
 
-  it.each(['builtin', 'openssh'] as const)('tells one that turns us away for a while: %s', async (way) => {
+  it.each(['builtin', 'openssh'] as const)('gets the advice to wait if it blocks us for a while: %s', async (way) => {
     const { server, port } = await startSilent();
     // As sshd 9.8 and later do it after logins that failed.
     server.on('connection', (socket) => socket.end('Not allowed at this time\r\n'));
@@ -196,7 +196,7 @@ describe.runIf(canRun)("a host reached with the system's ssh", { timeout: 60_000
     expect(error.nextStep).toMatch(/^Wait a minute/);
   });
 
-  it('is given up when it hangs or the caller says so, and holds up no other', async () => {
+  it('times out or is aborted if it hangs, without delaying other hosts', async () => {
     const { server, port } = await startSilent();
     home.write(`Host frozen\n HostName 127.0.0.1\n Port ${port}\n${hostLines('db1', db1)}`);
     const frozen = await targetOf('frozen');
@@ -211,7 +211,7 @@ describe.runIf(canRun)("a host reached with the system's ssh", { timeout: 60_000
     server.close();
   });
 
-  it('is told from a computer without ssh', async () => {
+  it('fails with advice to install openssh-client if this computer has no ssh', async () => {
     await expect(findSshProgram('db1', folder)).rejects.toMatchObject({
       kind: 'noSshClient',
       nextStep: expect.stringContaining('openssh-client') as string,

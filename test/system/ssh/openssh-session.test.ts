@@ -1,4 +1,4 @@
-/** A connection that the system's ssh holds: lost, made again, short of sessions, left behind by a killed engine. */
+/** A connection through the system's ssh: lost, reconnected, short of sessions, and left behind by a killed engine. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -37,7 +37,7 @@ describe.runIf(canRun)("a connection of the system's ssh", { timeout: 60_000 }, 
     await rm(folder, { recursive: true });
   });
 
-  it('is made again when it is lost, and says what became of the command', async () => {
+  it("reconnects after it is lost, and reports the running command's outcome as unknown", async () => {
     const connection = await pool.connection(place.target);
     // The parent of what runs is the sshd that serves this connection.
     const cut = connection.exec(sh`kill -KILL $PPID; sleep 1`);
@@ -46,7 +46,7 @@ describe.runIf(canRun)("a connection of the system's ssh", { timeout: 60_000 }, 
     expect((await connection.exec(sh`echo again`)).stdout).toBe('again\n');
   });
 
-  it('ends a command that is called off, on the host as well', async () => {
+  it('kills an aborted command on the host too', async () => {
     // sshd hands signals to nobody who logs in as root.
     const embedded = withSystemSsh(await startEmbedded());
     const connection = await pool.connection(embedded.target);
@@ -61,7 +61,7 @@ describe.runIf(canRun)("a connection of the system's ssh", { timeout: 60_000 }, 
     await embedded.stop();
   });
 
-  it('carries connections on', async () => {
+  it('forwards TCP connections', async () => {
     const server = createServer((socket) => socket.pipe(socket));
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -75,7 +75,7 @@ describe.runIf(canRun)("a connection of the system's ssh", { timeout: 60_000 }, 
     await expect(connection.forward({ address: '127.0.0.1', port: 1 })).rejects.toMatchObject({ kind: 'unreachable' });
   });
 
-  it('takes its turn on a host with one session', async () => {
+  it('runs concurrent commands on a host with MaxSessions 1', async () => {
     const strict = withSystemSsh(await startOpenSsh('MaxSessions 1\nAllowTcpForwarding no', '127.0.2.13'));
     const connection = await pool.connection(strict.target);
     const results = await Promise.all([1, 2, 3].map((number) => connection.exec(sh`echo ${number}`)));
@@ -91,7 +91,7 @@ describe.runIf(canRun)("a connection of the system's ssh", { timeout: 60_000 }, 
     await strict.stop();
   });
 
-  it('ends with an engine that is killed, and leaves nothing', async () => {
+  it('ends when the engine is killed, and leaves no process or socket', async () => {
     const { target } = place;
     const sockets = join(folder, 'sockets');
     const script = join(folder, 'engine.mts');

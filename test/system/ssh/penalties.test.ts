@@ -48,13 +48,13 @@ describe.runIf(hasRecentSshd)('a jump host with PerSourcePenalties', () => {
       (error: SshError) => error,
     );
 
-  it('blocks ssh itself after several refused logins', () => {
+  it('blocks plain ssh after several refused logins (control)', () => {
     home.write(hostLines('gate', gate));
     for (let tries = 0; tries < 6; tries++) ssh('wrong@gate');
     expect(ssh('gate').status).toBe(255);
   });
 
-  it('gets one refused login from an import, which names it and gives one next step', async () => {
+  it('gets only one refused login from an import, which names it and gives one next step', async () => {
     home.write(hostsBehind('ProxyJump wrong@gate'));
     mkdirSync(join(folder, '.ssh'));
     writeFileSync(join(folder, '.ssh/config'), `Include ${join(folder, 'ssh_config')}\n`, { mode: 0o600 });
@@ -72,7 +72,7 @@ describe.runIf(hasRecentSshd)('a jump host with PerSourcePenalties', () => {
     expect(ssh('gate').status).toBe(0);
   });
 
-  it.each(['builtin', 'openssh'] as const)('shares a refusal among hosts until one connects again: %s', async (way) => {
+  it.each(['builtin', 'openssh'] as const)('gets one refused login per retry, for all hosts: %s', async (way) => {
     home.write(hostsBehind('ProxyJump wrong@gate'));
     const errors = await Promise.all(NAMES.slice(0, 8).map((name) => failureOf(name, way)));
     for (const name of NAMES.slice(8)) errors.push(await failureOf(name, way));
@@ -83,7 +83,7 @@ describe.runIf(hasRecentSshd)('a jump host with PerSourcePenalties', () => {
     expect(refusedLogins()).toBe(2);
   });
 
-  it('shares a refusal among the hosts of a ProxyCommand', async () => {
+  it('gets one refused login for all hosts that reach it by a ProxyCommand', async () => {
     home.write(hostsBehind(`ProxyCommand ssh -F ${join(folder, 'ssh_config')} -W %h:%p wrong@gate`));
     for (const name of NAMES)
       expect(await failureOf(name)).toMatchObject({
@@ -93,7 +93,7 @@ describe.runIf(hasRecentSshd)('a jump host with PerSourcePenalties', () => {
     expect(refusedLogins()).toBe(1);
   });
 
-  it('is asked for its unknown key once', async () => {
+  it('gets only one handshake for all hosts while its key is unknown', async () => {
     home.write(hostsBehind('ProxyJump gate'));
     writeFileSync(home.knownHostsPath, '');
     for (const name of NAMES) expect(await failureOf(name)).toMatchObject({ kind: 'hostKeyUnknown' });

@@ -42,7 +42,7 @@ for (const [name, isHere, start] of kinds)
       await place.stop();
     });
 
-    it('has a terminal of the size that was asked for, and of every later one', async () => {
+    it('has a terminal of the requested size, and follows a resize', async () => {
       // What is typed is printed too, so what is waited for must not stand in it.
       shell.stdin.write('echo "[$(stty size)] $TERM"\n');
       await says('[31 91] xterm-256color');
@@ -53,7 +53,7 @@ for (const [name, isHere, start] of kinds)
       });
     });
 
-    it('ends by Ctrl-C what prints without end, and itself with its exit code', async () => {
+    it('interrupts endless output with Ctrl-C, and returns its exit code', async () => {
       shell.stdin.write('yes flood\n');
       await says('flood\r\nflood\r\nflood');
       shell.stdin.write('\u0003');
@@ -63,7 +63,7 @@ for (const [name, isHere, start] of kinds)
       expect(await shell.exited).toEqual({ exitCode: 7, signal: null, error: null });
     });
 
-    it('says that the connection was lost', async () => {
+    it('reports a lost connection', async () => {
       const connection = await pool.connection(place.target);
       const other = await connection.shell({ columns: 80, rows: 24 });
       for (const stream of [other.stdout, other.stderr]) stream.on('error', () => {}).resume();

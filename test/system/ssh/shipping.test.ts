@@ -1,4 +1,4 @@
-/** The programs of nodes on their way to a host that more than one cluster begins to use. */
+/** Uploads the node program to a host on which several clusters are installed at once. */
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { SshPool } from '../../../electron/engine/hosts/ssh/pool.ts';
 import type { EngineResources } from '../../../electron/engine/state/computer/resources.ts';
 import { startEmbedded } from '../../fixtures/ssh/places.ts';
 
-it('sends them once, however many clusters want them at the same time', async () => {
+it('the node program is uploaded once when several clusters need it at the same time', async () => {
   const place = await startEmbedded();
   const pool = new SshPool({ knownHostsPaths: [] });
   try {

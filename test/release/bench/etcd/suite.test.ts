@@ -8,7 +8,7 @@ import { goObstacle } from '../../../bench/load/program.ts';
 const main = join(import.meta.dirname, '../../../bench/main.ts');
 const bench = (...args: string[]) => promisify(execFile)(process.execPath, [main, 'etcd', ...args]);
 
-it('compares real nodes with etcd, and saves the results', { timeout: 300_000 }, async ({ skip }) => {
+it('the etcd benchmark compares real nodes with etcd, and saves results', { timeout: 300_000 }, async ({ skip }) => {
   const obstacle = goObstacle();
   if (obstacle !== null) skip(obstacle);
   const file = join(tmpdir(), 'bench-etcd.json');
@@ -17,6 +17,6 @@ it('compares real nodes with etcd, and saves the results', { timeout: 300_000 },
   expect((await bench('--show', file)).stdout).toBe(stdout);
 });
 
-it('names the rows when one is unknown', async () => {
+it('the etcd benchmark lists the valid rows when --only names an unknown one', async () => {
   await expect(bench('--only', 'everything')).rejects.toThrow('--only everything: the rows are idle');
 });

@@ -8,7 +8,7 @@ const main = join(import.meta.dirname, '../../../bench/main.ts');
 const obstacle = labObstacle();
 
 it.skipIf(obstacle !== null)(
-  `measures real hosts from end to end (skipped: ${obstacle})`,
+  `the hosts benchmark times each phase of a cluster's life on real hosts (skipped: ${obstacle})`,
   { timeout: 15 * 60_000 },
   async () => {
     const args = ['hosts', '--hosts', '1', '--many', '1', '--json'];
@@ -28,7 +28,7 @@ it.skipIf(obstacle !== null)(
   },
 );
 
-it('says what it does not understand', async () => {
+it('the hosts benchmark refuses invalid options with the valid values', async () => {
   const run = (args: readonly string[]) => promisify(execFile)(process.execPath, [main, 'hosts', ...args]);
   await Promise.all([
     expect(run(['--hosts', 'many'])).rejects.toThrow('--hosts is a whole number from 1 to 31, not many'),

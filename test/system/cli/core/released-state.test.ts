@@ -61,7 +61,7 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     });
   });
 
-  test('can be taken back by the release before, with what was written since', { timeout: 900_000 }, async () => {
+  test('can be rolled back to the previous release, keeping later writes', { timeout: 900_000 }, async () => {
     previous = releasedCommand(PREVIOUS_RELEASE);
     const back = (line: string) => run(line, previous, COPY);
     await back('cluster adopt --host host-1 --cluster orders --yes');
@@ -72,7 +72,7 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     expect(await run('kv get config/since', undefined, COPY)).toContain(btoa('upgrade'));
   });
 
-  test('continues a restore in which the release before was killed', { timeout: 900_000 }, async () => {
+  test('resumes a restore that was interrupted in the previous release', { timeout: 900_000 }, async () => {
     const restore = `cluster restore ${join(place, 'orders.backup')} --into orders --yes`;
     const killed = startSynod(['--state', join(place, COPY), '--json', ...restore.split(' ')], {}, previous);
     killed.process.stderr?.on('data', () => killed.said().includes('Stop node') && killed.process.kill('SIGKILL'));
@@ -84,11 +84,11 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     await run('lab down --yes');
   });
 
-  test('reads all that 0.1.0 has stored, and replaces its nodes together', { timeout: 900_000 }, () =>
+  test('from 0.1.0 reads all stored state, and replaces all nodes at once', { timeout: 900_000 }, () =>
     upgradeFrom('0.1.0'),
   );
 
-  test('reads all that the previous release has stored, and replaces its nodes in turn', { timeout: 900_000 }, () =>
+  test('from the previous release reads all state, and is rolling', { timeout: 900_000 }, () =>
     upgradeFrom(PREVIOUS_VERSION, WITH_CLIENT_LIMIT),
   );
 });

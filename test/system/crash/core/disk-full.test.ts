@@ -1,4 +1,4 @@
-/** The leader's disk fills up under load: it leaves the lead, says why, and comes back when there is room again. */
+/** The leader's disk fills up under load. It gives up leadership, says why, and rejoins when space is freed. */
 import { randomBytes } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -57,7 +57,7 @@ async function alarms(node: TestNode): Promise<string[]> {
   return events.filter(({ kind }) => kind === 'alarm').map(({ text }) => text);
 }
 
-test('a leader whose disk is full hands over, and is back when there is room', async ({ skip }) => {
+test('a leader whose disk is full hands over leadership, and votes again when space is freed', async ({ skip }) => {
   if (disk === null) return skip('skipped: needs root to mount a small disk');
   const small = cluster.node(1);
   const others = cluster.nodes.slice(1);
@@ -103,7 +103,7 @@ test('a leader whose disk is full hands over, and is back when there is room', a
   await makeLeader(small);
 });
 
-test('what was fetched of a snapshot gives way to the log, and the node goes on by itself', async ({ skip }) => {
+test('a node with a full disk deletes a partly fetched snapshot, and resumes by itself', async ({ skip }) => {
   if (disk === null) return skip('skipped: needs root to mount a small disk');
   const small = cluster.node(1);
   const begun = `data/snapshots/${'9'.repeat(16)}-${'a'.repeat(64)}.incoming`;

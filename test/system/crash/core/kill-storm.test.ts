@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-test('nothing acknowledged is lost or done twice, however often nodes are killed', async () => {
+test('no acknowledged write is lost or applied twice when nodes are killed repeatedly', async () => {
   const random = new Random(crashSeed);
   const load = new Load(cluster.clients(), { seed: crashSeed, clients: 8 });
   const kills = { leader: 0, follower: 0, two: 0, all: 0 };

@@ -1,7 +1,7 @@
 /**
- * The three partial partitions of the OmniPaxos paper (Ng et al., EuroSys'23, figure 1) on five real nodes, cut by the nodes'
- * own link filters. Some node can always reach a quorum, so the service has to go on within four election timeouts; at the
- * end of the lease the links heal without anybody's doing.
+ * The three partial partitions of the OmniPaxos paper (Ng et al., EuroSys'23, figure 1) on five real nodes, cut by the
+ * nodes' own link filters. Some node can always reach a quorum, so service must resume within four election timeouts.
+ * The links heal by themselves when the fault expires.
  */
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import type { Link } from '../../../../cluster-node/shared/contract/faults/fault.ts';
@@ -84,12 +84,12 @@ async function expectService(name: string, links: readonly Link[], through: read
   await expectNothingWrong(cluster, load);
 }
 
-test('quorum loss: only one node still reaches a quorum, and it is not the leader', async () => {
+test('service resumes when only one follower still reaches a quorum (quorum loss)', async () => {
   const hub = others[0] as TestNode;
   await expectService('quorum loss', linksWithout(hub), cluster.nodes);
 });
 
-test('constrained election: the leader is gone, and the only node with a quorum lacked its last entries', async () => {
+test('service resumes when the only node that reaches a quorum lags behind (constrained election)', async () => {
   const hub = others[1] as TestNode;
   // The hub loses the leader first, so that it falls behind what the leader decides with the others.
   const behind = await cut(bothWays(hub, leader), LEASE_MS * 2);
@@ -98,7 +98,7 @@ test('constrained election: the leader is gone, and the only node with a quorum 
   await behind();
 });
 
-test('chained: the leader and one node lose each other, both keep the rest', async () => {
+test('service continues when only the link between the leader and one follower is cut (chained)', async () => {
   await expectService('chained', bothWays(leader, others[2] as TestNode), cluster.nodes);
   expect((await cluster.leader(cluster.nodes, PATIENCE_MS)).member.memberSlot).toBeGreaterThan(0);
 });

@@ -1,4 +1,4 @@
-/** The leader is stopped for longer than an election takes and goes on as if nothing had been: it must not answer from the past. */
+/** The leader is suspended for longer than an election takes. When it resumes, it must not serve stale reads. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterEach, expect, test, vi } from 'vitest';
 import { measured } from '../../../fixtures/measured.ts';
@@ -32,7 +32,7 @@ async function readThrough(sleeper: TestNode, load: Load): Promise<void> {
   client.close();
 }
 
-test('a leader that was paused answers no read from the past, and follows', async () => {
+test('a leader that was paused serves no stale read when it resumes, and follows the new leader', async () => {
   cluster = await createTestCluster(3);
   await cluster.begin(PATIENCE_MS);
   const load = new Load(cluster.clients(), { seed: crashSeed, clients: 6 });

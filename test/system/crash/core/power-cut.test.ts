@@ -1,4 +1,4 @@
-/** Power cuts under load, of one node or of all: killed, and what was not on disk is lost, torn or kept as chance will have it. */
+/** Power cuts of one node or all, under load. Unsynced data is lost, torn or kept at random. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Random } from '../../../../cluster-node/shared/basics/random.ts';
@@ -27,7 +27,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.close());
 
-test('nothing acknowledged is lost when the power fails again and again', async () => {
+test('no acknowledged write is lost in repeated power cuts', async () => {
   const random = new Random(crashSeed);
   const load = new Load(cluster.clients(), { seed: crashSeed, clients: 8 });
   const total = { cuts: 0, changes: 0, sectorsLost: 0, sectorsKept: 0 };
@@ -67,7 +67,7 @@ test('nothing acknowledged is lost when the power fails again and again', async 
   await expectNothingWrong(cluster, load);
 });
 
-test('disks that forget what they called written are found out', async () => {
+test('disks that lose synced writes cause a refusal to start, an alarm or a visibly older value', async () => {
   const client = cluster.client(cluster.node(1));
   for (let at = 1; at <= 40; at++) await client.put('key', `value ${at}`, 5000);
   await Promise.all(cluster.nodes.map((node) => node.kill()));

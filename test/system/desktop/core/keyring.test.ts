@@ -29,8 +29,8 @@ process.stdout.write(JSON.stringify(said ?? null));`;
   return JSON.parse(said.toString('utf8'));
 }
 
-describe('the keyring', () => {
-  it('is memory where there is none', async () => {
+describe('the secret store', () => {
+  it('keeps secrets in memory if there is no keyring', async () => {
     const bus = process.env['DBUS_SESSION_BUS_ADDRESS'];
     delete process.env['DBUS_SESSION_BUS_ADDRESS'];
     const store = await openSecretStore();
@@ -41,7 +41,7 @@ describe('the keyring', () => {
   });
 
   it.skipIf(missing.length > 0)(
-    `keeps answers for the next start, and nothing else (missing: ${missing.join(', ')})`,
+    `saves only passphrases in the keyring, across restarts (missing: ${missing.join(', ')})`,
     () => {
       const root = mkdtempSync(join(tmpdir(), 'sy-keyring-'));
       const home = mkdtempSync(join(root, 'home-'));

@@ -1,4 +1,4 @@
-/** Work on data, access, alarms and drills by clicking, in the real Electron on Wayland. etcdctl judges what a client sees. */
+/** Manages data, access, alarms and drills in the real Electron on Wayland. etcdctl checks what a client sees. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
@@ -24,7 +24,7 @@ const obstacle = whatIsMissing({ 'no etcdctl': existsSync(ETCDCTL) });
 const PATIENCE = { timeout: 30_000, interval: 200 };
 const PASSWORD = 'correct horse battery';
 
-describe.skipIf(obstacle !== '')('the whole job in the desktop application', { timeout: 120_000 }, () => {
+describe.skipIf(obstacle !== '')('the desktop application', { timeout: 120_000 }, () => {
   let desk: Desk;
   let appDir: string;
   let running: RunningApp;
@@ -83,7 +83,7 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
     }
   }, 120_000);
 
-  it('starts a trial, and shows how a client connects', { timeout: 240_000 }, async () => {
+  it('starts a trial cluster, and shows how a client connects', { timeout: 240_000 }, async () => {
     await expect.poll(() => desk.showsConsole(), PATIENCE).toBe(true);
     await here.createTrialCluster();
     await here.goTo('Access');
@@ -91,7 +91,7 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
     expect(await etcdctl('put', 'greeting', 'hello')).toBe('OK');
   });
 
-  it('brings back a deleted key', async () => {
+  it('restores a deleted key from its history', async () => {
     for (const perSecond of [100, 250]) await etcdctl('put', 'config/limits', JSON.stringify({ perSecond }));
     await etcdctl('del', 'config/limits');
     await here.goTo('Data');
@@ -105,7 +105,7 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
     expect(await etcdctl('get', 'config/limits', '--print-value-only')).toBe('{"perSecond":250}');
   });
 
-  it("finds a lock's holder and revokes its lease, so that the next one gets it", async () => {
+  it("finds a lock's holder and revokes its lease, so that the next waiter gets the lock", async () => {
     // etcdctl prints its key once it has the lock.
     const lock = () => {
       const locker = spawn(ETCDCTL, [...connection, ...patient, 'lock', 'migrate'], {
@@ -137,7 +137,7 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
     for (const locker of lockers) locker.kill('SIGINT');
   });
 
-  it('disarms an alarm', async () => {
+  it('disarms a NOSPACE alarm, so that puts work again', async () => {
     const { members } = JSON.parse(
       (await etcdctl('member', 'list', '-w', 'json')).replace(/"ID":(\d+)/g, '"ID":"$1"'),
     ) as { members: { ID: string }[] };
@@ -204,7 +204,7 @@ describe.skipIf(obstacle !== '')('the whole job in the desktop application', { t
     expect(await synod('drill list')).toMatch(/^mine\b/m);
   });
 
-  it('has recorded each change, and no password', async () => {
+  it('has audited each change, and stored no password', async () => {
     const audit = await synod('audit --json');
     for (const title of [
       'Restore config/limits',

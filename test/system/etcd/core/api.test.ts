@@ -1,4 +1,4 @@
-/** The API server spoken to by grpc-js, an independent client, in the clear and with mutual TLS. */
+/** The API server, called by grpc-js as an independent client, without TLS and with mutual TLS. */
 import http2 from 'node:http2';
 import * as grpc from '@grpc/grpc-js';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -82,8 +82,8 @@ const rangeOf = (key: string, more: Partial<pb.RangeRequest> = {}) =>
 const putOf = (key: string, value: string | Uint8Array) =>
   pb.PutRequest.create({ key: Buffer.from(key), value: Buffer.from(value) });
 
-describe('in the clear', () => {
-  test('writes and reads, with ids in every header', async () => {
+describe('the gRPC API without TLS', () => {
+  test('writes and reads a key, with the cluster id, revision and term in each header', async () => {
     const client = connect(await serve(new SingleMachinePort()));
     const written = await call(client, put, putOf('a', 'ü'));
     const read = await call(client, range, rangeOf('a'));
@@ -93,7 +93,7 @@ describe('in the clear', () => {
     expect(written.header?.clusterId).not.toBe(0n);
   });
 
-  test('many calls at once on one connection', async () => {
+  test('serves 500 concurrent puts on one connection', async () => {
     const node = new SingleMachinePort();
     const client = connect(await serve(node));
     await Promise.all(Array.from({ length: 500 }, (_, at) => call(client, put, putOf(`k${at}`, 'x'.repeat(at * 10)))));
@@ -103,7 +103,7 @@ describe('in the clear', () => {
     expect(node.observed).toEqual({ write: 500, read: 1 });
   });
 
-  test('only linearizable reads wait for the barrier; a transaction that only reads is a read', async () => {
+  test('waits for the read barrier only for linearizable reads, and logs no read-only transaction', async () => {
     const node = new SingleMachinePort();
     const client = connect(await serve(node));
     const reading = (serializable: boolean): pb.RequestOp => ({
@@ -127,7 +127,7 @@ describe('in the clear', () => {
     ['noLeader', true, 14, 'etcdserver: request timed out, possibly due to previous leader failure'],
     ['stopping', false, 14, 'etcdserver: server stopped'],
   ])(
-    'an unavailable node (%s, may have happened: %s) says so as etcd does',
+    "returns etcd's error when the node is unavailable (%s, may have happened: %s)",
     async (reason, mayHaveHappened, code, details) => {
       const node = new SingleMachinePort();
       node.failure = new NodeUnavailableError(reason, mayHaveHappened);
@@ -137,7 +137,7 @@ describe('in the clear', () => {
     },
   );
 
-  test("bad requests get etcd's texts", async () => {
+  test("returns etcd's error messages for invalid requests", async () => {
     const client = connect(await serve(new SingleMachinePort()));
     await expect(call(client, put, putOf('', '1'))).rejects.toMatchObject({
       code: 3,
@@ -154,7 +154,7 @@ describe('in the clear', () => {
     });
   });
 
-  test('1.5 MiB is the bound of a change, 2 MiB of a message', async () => {
+  test('limits a write to 1.5 MiB, and a gRPC message to 2 MiB', async () => {
     const client = connect(await serve(new SingleMachinePort()));
     await call(client, put, putOf('a', new Uint8Array(1.5 * 1024 * 1024 - 10)));
     await expect(call(client, put, putOf('a', new Uint8Array(1.5 * 1024 * 1024)))).rejects.toMatchObject({
@@ -168,7 +168,7 @@ describe('in the clear', () => {
     await call(client, put, putOf('a', 'the connection still works'));
   });
 
-  test('a client that requires a leader is refused at once without one, even for a serializable read', async () => {
+  test('refuses a client that requires a leader at once if there is none, even for a serializable read', async () => {
     const node = new SingleMachinePort();
     const client = connect(await serve(node));
     const read = rangeOf('a', { serializable: true });
@@ -180,12 +180,12 @@ describe('in the clear', () => {
     });
   });
 
-  test('what is not there yet is Unimplemented', async () => {
+  test('returns Unimplemented for a method that it does not have', async () => {
     const client = connect(await serve(new SingleMachinePort()));
     await expect(call(client, enableUsers, {})).rejects.toMatchObject({ code: 12 });
   });
 
-  test('status, members, alarms and health', async () => {
+  test('reports status, members, alarms and health, with and without a leader', async () => {
     const node = new SingleMachinePort();
     const client = connect(await serve(node));
     const answer = await call(client, status, {});
@@ -208,7 +208,7 @@ describe('in the clear', () => {
     expect(await call(client, health, { service: '' })).toEqual({ status: 2 });
   });
 
-  test('a request that is not gRPC is turned away', async () => {
+  test('answers a request that is not gRPC with HTTP 415', async () => {
     const session = http2.connect(`http://${await serve(new SingleMachinePort())}`);
     closing.push(() => session.destroy());
     const stream = session.request({ ':method': 'GET', ':path': '/' });
@@ -219,7 +219,7 @@ describe('in the clear', () => {
   });
 });
 
-describe('with mutual TLS', () => {
+describe('the gRPC API with mutual TLS', () => {
   async function secured() {
     const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
     const server = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1'), Date.now());
@@ -228,7 +228,7 @@ describe('with mutual TLS', () => {
     return { authority, address };
   }
 
-  test('a client with a certificate of the cluster comes in', async () => {
+  test("admits a client with a certificate from the cluster's CA", async () => {
     const { authority, address } = await secured();
     const operator = await issueCertificate(authority, operatorLeafRequest(), Date.now());
     const pem = [authority.certificate, operator.key, operator.certificate].map((text) => Buffer.from(text));
@@ -238,7 +238,7 @@ describe('with mutual TLS', () => {
     expect(list.members[0]?.clientURLs).toEqual(['https://127.0.0.1:1']);
   });
 
-  test.each(['no certificate', "another CA's certificate"])('a client with %s does not', async (which) => {
+  test.each(['no certificate', "another CA's certificate"])('refuses a client with %s', async (which) => {
     const { authority, address } = await secured();
     const stranger = await issueCertificate(
       await createCertificateAuthority('c-bbbbbbbb', Date.now()),
@@ -251,7 +251,7 @@ describe('with mutual TLS', () => {
   });
 });
 
-test.for([false, true])('only a serializable read asks for immediate decision notices (%s)', async (serializable) => {
+test.for([false, true])('only serializable reads request immediate commit notices (%s)', async (serializable) => {
   const node = new SingleMachinePort();
   const method = { path: '/etcdserverpb.KV/Range', request: pb.RangeRequest, response: pb.RangeResponse };
   await call(connect(await serve(node)), method, pb.RangeRequest.create({ key: Buffer.from('a'), serializable }));

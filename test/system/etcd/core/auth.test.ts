@@ -1,4 +1,4 @@
-/** Permissions on every way in, and the life of tokens. differential.test.ts compares the rest with etcd. */
+/** Permissions on every transport, and the lifetime of tokens. differential.test.ts compares the rest with etcd. */
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
@@ -57,7 +57,7 @@ const login = async (name: string) => ({ token: await client.login(name, `secret
 const bytesOf = (machine: KeyValueMachine) =>
   Buffer.concat(Array.from(machine.snapshot().chunks(), (chunk) => Buffer.from(chunk)));
 
-test("the node's unix socket is for its owner alone, who needs no user", async () => {
+test("only its owner can open the node's unix socket, and needs no etcd user there", async () => {
   const path = join(mkdtempSync(join(tmpdir(), 'sy-')), 'api.sock');
   await server.listenLocally(path);
   const local = new EtcdClient({
@@ -81,7 +81,7 @@ test("the node's unix socket is for its owner alone, who needs no user", async (
   await local.put('b/1', 'by root');
 });
 
-test('only root learns who changed keys, or anything else that consoles ask', async () => {
+test("only root may call the console's inspection methods, such as who changed a key", async () => {
   port.recordChanges = true;
   await client.must('kv/put', foreign);
   await enableAuth(client);
@@ -106,7 +106,7 @@ test('only root learns who changed keys, or anything else that consoles ask', as
   }
 });
 
-describe.each(['grpc', 'json'] as const)('by %s', (way) => {
+describe.each(['grpc', 'json'] as const)('with authentication, over %s', (way) => {
   /** The calls that are not refused with this text, when each asks for what belongs to somebody else. */
   async function notRefused(text: string, token?: string): Promise<string[]> {
     const paths = [...gatewayCalls.keys()].filter((path) => path.startsWith('/v3/')).map((path) => path.slice(4));
@@ -142,7 +142,7 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
     expect(port.machine.revision).toBe(2);
   });
 
-  test('a user locks, campaigns and renews within the own keys; root takes a snapshot', async () => {
+  test('a user can lock, campaign and renew within their own keys, and root can take a snapshot', async () => {
     await enableAuth(client);
     const alice = { ...(await login('alice')), way };
     await client.must('lease/grant', { ID: '6', TTL: '600' }, alice);
@@ -155,7 +155,7 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
     expect(await client.call('maintenance/snapshot', {}, { ...(await login('root')), way })).toHaveProperty('blob');
   });
 
-  test('a watcher outlives a new password, but neither its permission nor the time without users', async () => {
+  test('a watch survives a password change, but not a revoked role or enabling authentication', async () => {
     const early = client.answers('watch', { create_request: own }, { way });
     await early.next();
     await enableAuth(client);
@@ -191,7 +191,7 @@ test('nested transactions, previous values and leases in transactions need their
   });
 });
 
-test.each(['kv/range', 'watch'])('%s waits on a node that is behind the token', async (path) => {
+test.each(['kv/range', 'watch'])('%s waits for a lagging node to catch up with its token', async (path) => {
   await enableAuth(client);
   const behind = await KeyValueMachine.restore([bytesOf(port.machine)]);
   const alice = await login('alice');
@@ -203,7 +203,7 @@ test.each(['kv/range', 'watch'])('%s waits on a node that is behind the token', 
   );
 });
 
-test('a token lasts a day on every node, and longer where it stays in use', async () => {
+test('a token is valid for a day on every node, and longer on a node where it stays in use', async () => {
   await enableAuth(client);
   let nowUnixMs = 0;
   const [here, there] = [new AuthTokens(port, () => nowUnixMs), new AuthTokens(port, () => nowUnixMs)];
@@ -216,7 +216,7 @@ test('a token lasts a day on every node, and longer where it stays in use', asyn
   expect(there.read(token)).toBeNull();
 });
 
-test('snapshots hold users, tokens and alarms', async () => {
+test('users, tokens and alarms survive a restore from a snapshot', async () => {
   const format = () => bytesOf(port.machine).readUInt32LE(5);
   await client.must('auth/role/add', { name: 'é'.repeat(100_000) });
   await client.must('maintenance/alarm', { action: 'ACTIVATE', alarm: 'CORRUPT' });
@@ -231,7 +231,7 @@ test('snapshots hold users, tokens and alarms', async () => {
   expect(adminStateDataOf(etcdAuthOf(content))?.auth).toEqual({ ...content?.auth, signers: [] });
 });
 
-test('what cannot be stored is refused with its cause', async () => {
+test('a reserved or oversized user, or an invalid password hash, is refused with the cause', async () => {
   const add = async (user: Json) => (await client.call('auth/user/add', { name: 'bob', ...user }))['message'];
   expect(await add({ name: CONSOLE_USER })).toContain('already exists');
   expect(await add({ name: 'n'.repeat(1025) })).toContain('longer than 1024 bytes');
@@ -245,7 +245,7 @@ test('what cannot be stored is refused with its cause', async () => {
   await login('bob');
 });
 
-test('the view of a slot shows no hash', () => {
+test('the displayed value of a log slot omits password hashes', () => {
   const envelope = { request: { origin: 1, boot: 1, sequence: 1 }, acknowledgedBelow: 1, user: 'root' };
   const value = encodeCommand(envelope, {
     kind: 'admin',
@@ -255,7 +255,7 @@ test('the view of a slot shows no hash', () => {
   expect(JSON.stringify(toDisplayValue(value))).not.toContain('$2b');
 });
 
-test("the gateway gives HTTP's status, quotes no password, and takes several requests and the older prefix", async () => {
+test('the gateway returns 401 and 403, echoes no password, and accepts batches under /v3beta', async () => {
   await enableAuth(client);
   const { token } = await login('alice');
   const post = (path: string, body: string, authorization = `Bearer ${token}`) =>
@@ -269,7 +269,7 @@ test("the gateway gives HTTP's status, quotes no password, and takes several req
   expect(renewals.match(/(?<="ID":")\d+/g)).toEqual(['1', '9007199254740993']);
 });
 
-test("the gateway's watch ends with its last watcher", async () => {
+test('a gateway watch stream ends when its last watcher is cancelled', async () => {
   const creation = (range: Json) => JSON.stringify({ create_request: range });
   const watch = (body: string) => fetch(`${endpoint}/v3/watch`, { method: 'POST', body });
   const linesOf = async (response: Response) => (await response.text()).trim().split('\n');
@@ -283,7 +283,7 @@ test("the gateway's watch ends with its last watcher", async () => {
   expect(await linesOf(await watch(creation(own)))).toEqual([cancelled]);
 });
 
-test("a renewal that needs a login is refused, and only an older Patroni's gets status 200", async () => {
+test('a lease renewal without a valid token is refused, with status 200 only for older Patroni', async () => {
   const { ID } = await client.must('lease/grant', { TTL: 60 });
   const foreignLease = await client.must('lease/grant', { TTL: 60 });
   await client.must('kv/put', { ...foreign, lease: foreignLease.ID });
@@ -334,7 +334,7 @@ test('Hash covers keys and roles and needs root; Status names an activated alarm
   await expect(hash()).rejects.toThrow('user name is empty');
 });
 
-test('a node that has not heard of users yet lets nobody write or compact', async () => {
+test('a lagging node that has not seen authentication enabled refuses anonymous writes and compactions', async () => {
   await enableAuth(client);
   const level = port.machine;
   const propose = port.propose.bind(port);

@@ -1,4 +1,6 @@
-/** What one client, or many, can make a node keep: connections that say nothing, answers not read, bodies not ended. */
+/**
+ * Bounds on the memory and connections that clients can hold: silent connections, unread responses, unfinished bodies.
+ */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import http2 from 'node:http2';
@@ -86,13 +88,13 @@ const range = (): Buffer =>
 const half = (): Buffer => grpcFrame(new Uint8Array(400_000)).subarray(0, 200_000);
 const get = (port: number): Promise<unknown> => statusOf(begin(open(port), RANGE, range()));
 
-test.each([false, true])('a connection that says nothing is closed (TLS: %s)', async (isSecure) => {
+test.each([false, true])('a connection that sends nothing is closed (TLS: %s)', async (isSecure) => {
   const port = await serve({ newcomerMs: 300 }, isSecure);
   const sockets = Array.from({ length: 50 }, () => silent(port));
   await until('the end of all', () => sockets.every((socket) => socket.closed));
 });
 
-test.each([false, true])('the system asks whether a client is still there (TLS: %s)', async (isSecure) => {
+test.each([false, true])('client connections have TCP keep-alive enabled (TLS: %s)', async (isSecure) => {
   const port = await serve({}, isSecure);
   const socket = silent(port);
   await once(socket, 'connect');
@@ -105,7 +107,7 @@ test.each([false, true])('the system asks whether a client is still there (TLS: 
   });
 });
 
-test('of too many connections that say nothing the oldest goes, and one that speaks stays', async () => {
+test('too many silent connections make the node close some of them, but no active one', async () => {
   const port = await serve({ newcomers: 3, newcomerMs: 60_000 });
   const speaking = open(port);
   expect(await statusOf(begin(speaking, RANGE, range()))).toBe('0');
@@ -115,7 +117,7 @@ test('of too many connections that say nothing the oldest goes, and one that spe
   expect(await get(port)).toBe('0');
 });
 
-test('at the limit on connections, silent ones make room, and clients stay', async () => {
+test('at the connection limit, silent connections are closed to admit active clients', async () => {
   const port = await serve({ ...clientServerLimitsOf({ maxConnections: 64 }), newcomerMs: 60_000 });
   const speaking = open(port);
   expect(await statusOf(begin(speaking, RANGE, range()))).toBe('0');
@@ -132,7 +134,7 @@ test('at the limit on connections, silent ones make room, and clients stay', asy
   for (const client of clients) expect(await statusOf(begin(client, RANGE, range()))).toBe('0');
 });
 
-test('answers that nobody reads are bounded, for one connection and for all, and freed when it closes', async () => {
+test('unread responses are limited per connection and per node, and freed on disconnect', async () => {
   const port = await serve({ keptBytes: 2_000_000, keptBytesOfOne: 1_000_000 });
   const stalled = [0, 1, 2].map(() => open(port, { initialWindowSize: 0 }));
   const answers = stalled.map((session) => {
@@ -151,7 +153,7 @@ test('answers that nobody reads are bounded, for one connection and for all, and
   await until('room again', async () => (await get(port)) === '0');
 });
 
-test('an answer for which there is no room is not even made', async () => {
+test('a response that would exceed the memory budget is never encoded', async () => {
   const port = await serve({ keptBytes: 1_000_000 });
   const made = vi.spyOn(RangeResponse, 'encode');
   closing.push(() => made.mockRestore());
@@ -182,7 +184,7 @@ test.each([
   ['a small transaction', '/etcdserverpb.KV/Txn', txnBody(30), '0'],
   ['a large transaction', '/etcdserverpb.KV/Txn', txnBody(128), '14'],
 ])(
-  '%s that finds room for itself but for no answer has happened and does not look refused',
+  '%s whose response exceeds the memory budget is applied, and not reported as refused',
   async (_, path, body, status) => {
     const node = new SingleMachinePort();
     // What the server counts for a stream and for the one chunk of its body.
@@ -198,7 +200,7 @@ test.each([
   },
 );
 
-test('bodies that do not end are bounded and freed when they are aborted', async () => {
+test('unfinished request bodies count against the memory budget until they are aborted', async () => {
   const port = await serve({ keptBytes: 1_000_000, keptBytesOfOne: 800_000 });
   const session = open(port);
   const streams = Array.from({ length: 6 }, () => begin(session, PUT, half(), false));
@@ -208,7 +210,7 @@ test('bodies that do not end are bounded and freed when they are aborted', async
   await until('room again', async () => (await statusOf(begin(session, RANGE, range()))) === '0');
 });
 
-test('so are parts of messages in conversations', async () => {
+test('partial messages on watch streams count against the memory budget until they are aborted', async () => {
   const port = await serve({ keptBytes: 700_000, keptBytesOfOne: 700_000 });
   const session = open(port);
   const streams = Array.from({ length: 4 }, () => begin(session, '/etcdserverpb.Watch/Watch', half(), false));
@@ -217,7 +219,7 @@ test('so are parts of messages in conversations', async () => {
   await until('room again', async () => (await statusOf(begin(session, RANGE, range()))) === '0');
 });
 
-test('whoever keeps as many watchers as may be leaves room for the calls of others', async () => {
+test('clients that open the maximum of watchers leave memory for the calls of others', async () => {
   const port = await serve({ keptBytes: 2_000_000, keptBytesOfOne: 1_000_000 });
   const large = { rangeEnd: Buffer.alloc(10_000, 255) };
   const kept: number[] = [];
@@ -241,7 +243,7 @@ test('whoever keeps as many watchers as may be leaves room for the calls of othe
   await until('all answers', () => renewals.received.length === 100);
 });
 
-test('a stream on which nothing moves is reset and its bytes are freed', async () => {
+test('a stalled stream is reset, and its memory is freed', async () => {
   const port = await serve({ keptBytes: 500_000, stalledMs: 300 });
   const session = open(port, { initialWindowSize: 0 });
   const unread = begin(session, RANGE, range());

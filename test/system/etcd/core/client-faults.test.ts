@@ -1,4 +1,4 @@
-/** Faults of clients inside the node, as real connections to the client port see them. */
+/** Faults that a node injects into client connections, as real connections to the client port see them. */
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import http2 from 'node:http2';
@@ -59,7 +59,7 @@ const clients: Record<string, (origin: string, localAddress: string) => Call> = 
   },
 };
 
-describe.each(Object.entries(clients))('over %s', { timeout: 60_000 }, (_, connect) => {
+describe.each(Object.entries(clients))('client faults over %s', { timeout: 60_000 }, (_, connect) => {
   async function serve() {
     const server = createClientServer(new SingleMachinePort(), keys.node, {
       ...defaultClientServerLimits,
@@ -92,7 +92,7 @@ describe.each(Object.entries(clients))('over %s', { timeout: 60_000 }, (_, conne
   }
 
   it.each(['old', 'new'])(
-    'a cut holds the write of the %s connection until it is healed, and of no other client',
+    'a cut blocks a write on the targeted %s connection until it is healed, and spares other clients',
     async (age) => {
       const { faults, inject, from } = await serve();
       const hit = from(HIT);
@@ -108,7 +108,7 @@ describe.each(Object.entries(clients))('over %s', { timeout: 60_000 }, (_, conne
     },
   );
 
-  it('a second cut holds a connection that began under the first, which ended by itself', async () => {
+  it('a second cut also blocks a connection that was opened during an expired first cut', async () => {
     const { faults, inject, from } = await serve();
     inject({ kind: 'cutClients' }, 200);
     const hit = from(HIT);
@@ -122,7 +122,7 @@ describe.each(Object.entries(clients))('over %s', { timeout: 60_000 }, (_, conne
     expect(await put).toContain('revision');
   });
 
-  it('slow answers arrive late and whole', async () => {
+  it('a slow-clients fault delays responses, which still arrive complete', async () => {
     const { inject, from } = await serve();
     const value = base64(Array.from({ length: 100_000 }, (_, at) => at).join());
     const hit = from(HIT);
@@ -134,7 +134,7 @@ describe.each(Object.entries(clients))('over %s', { timeout: 60_000 }, (_, conne
     expect((await hit('range', { key })).includes(value)).toBe(true);
   });
 
-  it('a reset ends old and new connections before they write', async () => {
+  it('a reset closes old and new connections before their writes are applied', async () => {
     const { faults, inject, from } = await serve();
     const old = from(HIT);
     await old('range', { key });

@@ -48,8 +48,8 @@ async function serve() {
   return { node, port, endpoint, client, meter: node.meter };
 }
 
-describe.each(['grpc', 'json'] as const)('by %s', (way) => {
-  test('each call has the outcome that its client saw, and only acknowledged writes are writes', async () => {
+describe.each(['grpc', 'json'] as const)('client statistics over %s', (way) => {
+  test('count each call under the outcome that its client saw, and only acknowledged writes as writes', async () => {
     const { node, client, meter } = await serve();
     const put = (key: string, more = {}) => client.call('kv/put', { key: base64(key), ...more }, { way });
     await put('/apps/web/1', { value: base64('x'.repeat(1000)) });
@@ -77,7 +77,7 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
     expect(prefixes.map(({ prefix }) => prefix)).toEqual(['/apps/web/', 'big/']);
   });
 
-  test('after `auth enable` a client without a user fails, beside one that is served', async () => {
+  test('mark a client without a user as failing after `auth enable`, but not one that is served', async () => {
     const { client, meter } = await serve();
     await enableAuth(client);
     const token = await client.login('alice', 'secret of alice');
@@ -91,7 +91,7 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
     expect(rowOf(null)).toMatchObject({ calls: { unauthenticated: 1 }, failingForMs: expect.any(Number) });
   });
 
-  test('a client whose watcher gets events is served', async () => {
+  test('stop marking a client as failing once its watcher gets an event', async () => {
     const { node, endpoint, client, meter } = await serve();
     const writer = new AnyClient({
       endpoint,
@@ -111,7 +111,7 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
     await events.return();
   });
 
-  test("a watch's bytes count under its prefix while it runs, and its end is no failure", async () => {
+  test("count a running watch's bytes under its prefix, and its cancellation as no failure", async () => {
     const { client, meter } = await serve();
     const events = client.answers('watch', { create_request: { key: base64('w/1') } }, { way });
     await events.next();
@@ -124,7 +124,7 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
     expect(meter.sample(0)).toMatchObject({ total: { calls: { ok: 2, cancelled: 1 } }, failedMsAgo: null });
   });
 
-  test('a request beyond the limit of a message is too large', async () => {
+  test('count a request above the message size limit as too large', async () => {
     const { client, meter } = await serve();
     const request = { key: base64('a'), value: base64('x'.repeat(2_500_000)) };
     await client.call('kv/put', request, { way }).catch(() => null);
@@ -135,7 +135,7 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
 test.for([
   { whose: 'client has given up', timeout: '1H', cancels: true },
   { whose: 'deadline has passed', timeout: '500m', cancels: false },
-])('a write whose $whose is timed out, and no write although it is applied later', async ({ timeout, cancels }) => {
+])('a put whose $whose counts as timed out, even if it is applied later', async ({ timeout, cancels }) => {
   const { node, endpoint, meter } = await serve();
   const decided = Promise.withResolvers<void>();
   const propose = node.propose.bind(node);
@@ -158,7 +158,7 @@ test.for([
   expect([meter.totals().calls, node.observed.write]).toEqual([{ timedOut: 1 }, 0]);
 });
 
-test('a probe is not counted, but its header hides no write', async () => {
+test('a probe is not counted as a client call, but a write with the probe header is', async () => {
   const { node, endpoint, meter } = await serve();
   const session = http2.connect(endpoint, texts(api));
   onTestFinished(() => session.destroy());
@@ -170,7 +170,7 @@ test('a probe is not counted, but its header hides no write', async () => {
   expect(node.observed.write).toBe(1);
 });
 
-test('refused handshakes have their reason and address, and a port check is none', async () => {
+test('refused TLS handshakes are counted by reason and address, but a bare port check is not', async () => {
   const { port, meter, client } = await serve();
   await client.must('maintenance/status');
   const failed = vi.spyOn(meter.lockouts, 'failed');
@@ -197,7 +197,7 @@ test('refused handshakes have their reason and address, and a port check is none
   expect(failed.mock.calls.flatMap(([{ who }]) => who.client.certificate ?? [])).toEqual(['old', 'stranger']);
 });
 
-test('connections that the node turns away count once', async () => {
+test('a connection refused as too slow or over the limit is counted once', async () => {
   const node = new SingleMachinePort();
   const { meter } = node;
   const server = createClientServer(node, texts(leaf), {

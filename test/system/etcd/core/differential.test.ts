@@ -45,7 +45,7 @@ async function expectEqualAnswers(ours: readonly GrpcChannel[], steps: number): 
 }
 
 test.skipIf(!hasEtcd)(
-  'a machine behind the API (skipped: no etcd where it is not installed)',
+  'a single state machine answers 3,000 random requests like etcd (skipped: no etcd where it is not installed)',
   async () => {
     const server = createClientServer(new SingleMachinePort(), null);
     closing.push(() => server.close(10));
@@ -56,7 +56,7 @@ test.skipIf(!hasEtcd)(
 );
 
 test.skipIf(!hasEtcd)(
-  'a cluster of three (skipped: no etcd where it is not installed)',
+  'a three-node cluster answers 600 random requests like etcd (skipped: no etcd where it is not installed)',
   async () => {
     const cluster = await createTestCluster(3);
     closing.push(() => cluster.close());
@@ -105,7 +105,7 @@ test.skipIf(!hasEtcd).for([
   { about: 'alarms', draw: randomAlarmCall, share: 0.1, reached: 'etcdserver: mvcc: database space exceeded' },
   { about: 'locks and elections', draw: randomLockCall, share: 0.1, reached: 'election: not leader' },
 ])(
-  '$about, by gRPC and as JSON (skipped: no etcd where it is not installed)',
+  'random calls on $about are answered like etcd, over gRPC and JSON (skipped: no etcd where it is not installed)',
   { timeout: 60 * requests },
   async ({ draw, share, reached }) => {
     const real = await startEtcd();

@@ -40,7 +40,7 @@ function etcdctlReading(input: string, ...args: string[]): Promise<string> {
 }
 
 describe.skipIf(!hasEtcdctl)('etcdctl (skipped: no etcdctl where it is not installed)', () => {
-  test('put, get, prefix, the past, del', async () => {
+  test('puts, gets by key, prefix and revision, and deletes', async () => {
     expect(await etcdctl('put', 'p/a', '1')).toBe('OK');
     expect(await etcdctl('put', 'p/b', 'two words')).toBe('OK');
     expect(await etcdctl('put', 'p/a', '3', '--prev-kv')).toBe('OK\np/a\n1');
@@ -60,13 +60,13 @@ describe.skipIf(!hasEtcdctl)('etcdctl (skipped: no etcdctl where it is not insta
     propose.mockRestore();
   });
 
-  test('txn', async () => {
+  test('runs the success or the failure branch of a transaction', async () => {
     const input = 'mod("t") = "0"\n\nput t created\nget t\n\nget t\n\n';
     expect((await etcdctlReading(input, 'txn')).split('\n').filter(Boolean)).toEqual(['SUCCESS', 'OK', 't', 'created']);
     expect((await etcdctlReading(input, 'txn')).split('\n').filter(Boolean)).toEqual(['FAILURE', 't', 'created']);
   });
 
-  test('endpoint status and health, member list', async () => {
+  test('shows the endpoint status, endpoint health and member list', async () => {
     const [status] = JSON.parse(await etcdctl('endpoint', 'status', '-w', 'json')) as [
       { Status: { version: string; leader: number; header: { member_id: number } } },
     ];
@@ -80,14 +80,14 @@ describe.skipIf(!hasEtcdctl)('etcdctl (skipped: no etcdctl where it is not insta
     );
   });
 
-  test('alarms that nodes raise', async () => {
+  test('lists an alarm that a node has raised, until it clears', async () => {
     port.trouble = { noSpace: false, corrupt: true };
     expect(await etcdctl('alarm', 'list')).toContain('alarm:CORRUPT');
     port.trouble = null;
     expect(await etcdctl('alarm', 'list')).toBe('');
   });
 
-  test('compaction, and a read below it', async () => {
+  test('compacts, and gets an error for a read below the compacted revision', async () => {
     await etcdctl('put', 'c', '1');
     await etcdctl('put', 'c', '2');
     const { header } = JSON.parse(await etcdctl('get', 'c', '-w', 'json')) as { header: { revision: number } };
@@ -97,7 +97,7 @@ describe.skipIf(!hasEtcdctl)('etcdctl (skipped: no etcdctl where it is not insta
     });
   });
 
-  test('watch, from the past and on', async () => {
+  test('watches from a past revision, and then gets new events', async () => {
     await etcdctl('put', 'w/a', '1');
     const { header } = JSON.parse(await etcdctl('get', 'w/a', '-w', 'json')) as { header: { revision: number } };
     const watching = spawn(ETCDCTL, [...flags(), 'watch', 'w/', '--prefix', `--rev=${header.revision}`], { env });
@@ -112,7 +112,7 @@ describe.skipIf(!hasEtcdctl)('etcdctl (skipped: no etcdctl where it is not insta
     }
   });
 
-  test('leases', async () => {
+  test('grants, lists, renews and revokes a lease with a key', async () => {
     const granted = await etcdctl('lease', 'grant', '60');
     const id = granted.split(' ')[1] as string;
     expect(granted).toBe(`lease ${id} granted with TTL(60s)`);
@@ -126,7 +126,7 @@ describe.skipIf(!hasEtcdctl)('etcdctl (skipped: no etcdctl where it is not insta
     expect(await etcdctl('get', 'l/a')).toBe('');
   });
 
-  test('a lock has one holder at a time, and is free when the holder is gone', async () => {
+  test('gives a lock to one holder at a time, and frees it when the holder exits', async () => {
     const held = await Promise.all(
       [1, 2, 3, 4].map((holder) =>
         etcdctl('lock', 'the-lock', '--', '/bin/sh', '-c', `date +%s%N; sleep 0.1; date +%s%N; echo ${holder}`),
@@ -137,7 +137,7 @@ describe.skipIf(!hasEtcdctl)('etcdctl (skipped: no etcdctl where it is not insta
     expect(await etcdctl('get', 'the-lock', '--prefix')).toBe('');
   });
 
-  test('an election has one leader, and the next one follows', async () => {
+  test('elects one leader, and the next candidate when the first resigns', async () => {
     const first = spawn(ETCDCTL, [...flags(), 'elect', 'e', 'one'], { env });
     const second = { process: first, heard: '' };
     try {
@@ -157,7 +157,7 @@ describe.skipIf(!hasEtcdctl)('etcdctl (skipped: no etcdctl where it is not insta
     }
   });
 
-  test('defrag, endpoint hashkv, move-leader', async () => {
+  test('runs defrag, endpoint hashkv and move-leader', async () => {
     expect(await etcdctl('defrag')).toContain('Finished defragmenting etcd member');
     const hash = async () => (await etcdctl('endpoint', 'hashkv')).split(', ')[1];
     const before = await hash();
@@ -172,7 +172,7 @@ describe.skipIf(!hasEtcdctl)('etcdctl (skipped: no etcdctl where it is not insta
     });
   });
 
-  test('snapshot save', async () => {
+  test('saves a snapshot that ends with its SHA-256 hash', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'sy-save-'));
     try {
       const path = join(folder, 'a.db');

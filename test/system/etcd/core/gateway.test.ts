@@ -1,4 +1,6 @@
-/** The etcd API as JSON over plain HTTP, asked for as curl and Patroni do: over HTTP/1.1 and HTTP/2, with the names of the protocol files. */
+/**
+ * The JSON gateway, called as curl and Patroni call it: over HTTP/1.1 and HTTP/2, with the .proto files' field names.
+ */
 import { once } from 'node:events';
 import http from 'node:http';
 import http2 from 'node:http2';
@@ -37,7 +39,7 @@ async function ask(port: number, path: string, body?: object | string): Promise<
   return { status: response.status, body: answered.startsWith('{') ? JSON.parse(answered) : answered };
 }
 
-test('puts, gets and compares with names as in the protocol, or in camel case', async () => {
+test('the gateway accepts field names in snake case and camel case, for puts, ranges and txns', async () => {
   const port = await serve();
   const put = await ask(port, '/v3/kv/put', { key: base64('a'), value: base64('1') });
   expect(put).toMatchObject({
@@ -68,7 +70,7 @@ test('puts, gets and compares with names as in the protocol, or in camel case', 
   expect(txn.body).toMatchObject({ succeeded: true, responses: [{ response_put: { header: { revision: '4' } } }] });
 });
 
-test('over HTTP/2, reads a request that is too large to its end, and knows a mistyped path', async () => {
+test('over HTTP/2, the gateway drains an oversized request with 413, and answers 404 for a wrong path', async () => {
   const session = http2.connect(`http://127.0.0.1:${await serve()}`);
   closing.push(() => session.destroy());
   const post = async (path: string, body: string) => {
@@ -81,7 +83,7 @@ test('over HTTP/2, reads a request that is too large to its end, and knows a mis
   expect(await post('/v3/kv/putt', '{}')).toEqual({ status: 404, text: '404 page not found\n' });
 });
 
-test('says what is wrong as etcd does', async () => {
+test("the gateway returns etcd's status codes and messages for invalid requests", async () => {
   const port = await serve();
   expect(await ask(port, '/v3/kv/put', {})).toEqual({
     status: 400,
@@ -108,7 +110,7 @@ test('says what is wrong as etcd does', async () => {
   });
 });
 
-test('a renewal that fails has the status of an error', async () => {
+test('the gateway answers a lease renewal with 503 if there is no leader', async () => {
   const node = new SingleMachinePort();
   node.failure = new NodeUnavailableError('noLeader', false);
   expect(await ask(await serve(node), '/v3/lease/keepalive', { ID: 5 })).toMatchObject({
@@ -117,7 +119,7 @@ test('a renewal that fails has the status of an error', async () => {
   });
 });
 
-test('keeps a lease, and tells a watcher a line for each piece of news', async () => {
+test('the gateway renews a lease, and streams one JSON line for each watch response', async () => {
   const port = await serve();
   const { body: lease } = await ask(port, '/v3/lease/grant', { TTL: 30 });
   const { ID } = lease as { ID: string };
@@ -143,7 +145,7 @@ test('keeps a lease, and tells a watcher a line for each piece of news', async (
   });
 });
 
-test('answers over HTTP/2 as well, which curl chooses by itself', async () => {
+test('the gateway also serves JSON over HTTP/2', async () => {
   const session = http2.connect(`http://127.0.0.1:${await serve()}`);
   closing.push(() => session.destroy());
   const stream = session.request({ ':method': 'POST', ':path': '/v3/kv/put', 'content-type': 'application/json' });
@@ -173,7 +175,7 @@ const deafClients = {
 };
 
 test.for(['HTTP/1.1', 'HTTP/2'] as const)(
-  'ends a snapshot that is not read over %s, and lets a watcher wait',
+  'the gateway aborts an unread snapshot over %s, but keeps an unread watch',
   { timeout: 60_000 },
   async (protocol) => {
     const node = new SingleMachinePort();
@@ -192,7 +194,7 @@ test.for(['HTTP/1.1', 'HTTP/2'] as const)(
   },
 );
 
-test('ends a request of HTTP/1.1 whose body does not come', async () => {
+test('the gateway closes an HTTP/1.1 request whose body never arrives', async () => {
   const port = await serve(new SingleMachinePort(), { ...impatient, newcomerMs: 600_000 });
   const socket = net.connect(port, '127.0.0.1').on('error', () => {});
   closing.push(() => socket.destroy());
@@ -201,7 +203,7 @@ test('ends a request of HTTP/1.1 whose body does not come', async () => {
   expect((await ask(port, '/health')).status).toBe(200);
 });
 
-test('answers paths that are names of JavaScript as any other that is unknown', async () => {
+test('the gateway treats paths such as /__proto__ and /constructor as unknown', async () => {
   const port = await serve();
   const session = http2.connect(`http://127.0.0.1:${port}`);
   closing.push(() => session.destroy());
@@ -214,7 +216,7 @@ test('answers paths that are names of JavaScript as any other that is unknown', 
   expect((await ask(port, '/health')).status).toBe(200);
 });
 
-test('is unhealthy while an alarm hinders its clients, unless the probe excludes it', async () => {
+test('/health fails during an alarm that affects the node, unless the query excludes it', async () => {
   const node = new SingleMachinePort();
   const port = await serve(node);
   const reasonOf = async (query = '') => ((await ask(port, `/health${query}`)).body as { reason: string }).reason;
@@ -234,7 +236,7 @@ test('is unhealthy while an alarm hinders its clients, unless the probe excludes
   expect(await reasonOf('?exclude=NOSPACE&serializable=true')).toBe('');
 });
 
-test('tells balancers whether there is a leader, and clients which etcd it behaves like', async () => {
+test('/health and /readyz fail without a leader, and /version reports an etcd version', async () => {
   const port = await serve();
   expect(await ask(port, '/version')).toEqual({
     status: 200,
@@ -249,7 +251,7 @@ test('tells balancers whether there is a leader, and clients which etcd it behav
   expect([(await ask(alone, '/livez')).status, (await ask(alone, '/readyz')).status]).toEqual([200, 503]);
 });
 
-test("makes etcd's checks of readiness, each also under a path of its own", async () => {
+test("/readyz and /livez run etcd's checks, each also under its own path", async () => {
   const node = new SingleMachinePort();
   const port = await serve(node);
   const passed = '[+]data_corruption ok\n[+]serializable_read ok\n[+]linearizable_read ok\n[+]non_learner ok\n';
@@ -278,7 +280,7 @@ test("makes etcd's checks of readiness, each also under a path of its own", asyn
     expect((await ask(port, path)).status, path).toBe(200);
 });
 
-test('takes transactions as deep as etcd does', async () => {
+test('the gateway accepts transactions nested up to 128 levels, and refuses deeper ones', async () => {
   const node = new SingleMachinePort();
   const port = await serve(node, { ...defaultClientServerLimits, maxTxnOps: 1000 });
   const nested = (depth: number, op: object) =>
@@ -300,7 +302,7 @@ test('takes transactions as deep as etcd does', async () => {
   );
 });
 
-test('a client that sends all of a huge body before it reads still learns the cause', async () => {
+test('a client that sends a 24 MiB body before reading still gets the 413 error', async () => {
   const socket = net.connect(await serve(), '127.0.0.1').pause();
   closing.push(() => socket.destroy());
   const body = Buffer.alloc(24 << 20, 'a');
@@ -310,7 +312,7 @@ test('a client that sends all of a huge body before it reads still learns the ca
   expect([head?.split(' ')[1], JSON.parse(answer)]).toEqual(['413', tooLarge]);
 });
 
-test('over HTTP/2 a refused body is answered with the cause, and its beginning is not executed', async () => {
+test('over HTTP/2, an oversized body gets the 413 error, and no part of it is executed', async () => {
   const node = new SingleMachinePort();
   // The answer cannot leave before the whole request has arrived.
   const session = http2.connect(`http://127.0.0.1:${await serve(node)}`, { settings: { initialWindowSize: 0 } });

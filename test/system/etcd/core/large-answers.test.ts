@@ -1,4 +1,4 @@
-/** Answers that are larger than the node's budget for them: written in pieces, from the revision at which they began. */
+/** Responses larger than the node's memory budget are streamed in pieces, from the revision at which they began. */
 import { once } from 'node:events';
 import http2 from 'node:http2';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -47,8 +47,8 @@ function expected(order: (a: Pair, b: Pair) => number = () => 0, limit = KEYS): 
 }
 type Pair = pb.RangeResponse['kvs'][number];
 
-describe.each(['grpc', 'json'] as const)('by %s', (way) => {
-  test('a range gives every pair, also sorted and cut', async () => {
+describe.each(['grpc', 'json'] as const)('a response above the memory budget, over %s', (way) => {
+  test('is complete for a range, also with sorting and a limit', async () => {
     const header = expect.objectContaining({ revision: String(KEYS + 1) });
     expect(await client.must('kv/range', all, { way })).toEqual({ ...expected(), header });
     const sorted = await client.must(
@@ -59,7 +59,7 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
     expect(sorted).toEqual({ ...expected((a, b) => Number(b.modRevision - a.modRevision), 900), header });
   });
 
-  test('so does a transaction that only reads', async () => {
+  test('is complete for a read-only transaction', async () => {
     const success = [
       { request_range: { key: base64('none') } },
       { request_txn: { success: [{ request_range: all }, { request_range: { ...all, keys_only: true, limit: 1 } }] } },
@@ -96,7 +96,7 @@ async function overwriteAndCompact(): Promise<void> {
   port.machine.sweep(Infinity);
 }
 
-test('an answer shows the keys as they were, whatever is changed and compacted while it is read', async () => {
+test('a streamed response shows one revision, despite writes and compactions while it is read', async () => {
   const before = expected();
   const { session, stream } = await unread();
   await overwriteAndCompact();
@@ -105,7 +105,7 @@ test('an answer shows the keys as they were, whatever is changed and compacted w
   expect(pb.RangeResponse.toJSON({ ...pb.RangeResponse.decode(body.subarray(5)), header: undefined })).toEqual(before);
 });
 
-test('an answer that holds back a compaction for minutes is ended', async () => {
+test('a streamed response that blocks a compaction for minutes is aborted', async () => {
   const { session, stream } = await unread();
   await overwriteAndCompact();
   let nowMs = performance.now();
@@ -116,7 +116,7 @@ test('an answer that holds back a compaction for minutes is ended', async () => 
   expect(trailers).toMatchObject({ 'grpc-status': '11' });
 });
 
-test('a client that leaves in the middle frees the old versions', async () => {
+test('a client that disconnects during a streamed response releases the compacted versions', async () => {
   const { session } = await unread();
   await overwriteAndCompact();
   expect(port.machine.held.versions).toBe(2 * KEYS);
@@ -124,7 +124,7 @@ test('a client that leaves in the middle frees the old versions', async () => {
   await until('the sweep', () => !port.machine.sweep(Infinity) && port.machine.held.versions === KEYS);
 });
 
-test('a transaction whose ranges cover the same keys again and again is refused, and changes nothing', async () => {
+test('a transaction whose ranges cover the same keys too many times is refused, and changes nothing', async () => {
   const counts = (length: number) => Array.from({ length }, () => ({ request_range: { ...all, count_only: true } }));
   const change = { request_put: { key: base64('other') } };
   const refused = { code: 3, message: expect.stringContaining('cover the same keys too many times') };

@@ -1,4 +1,4 @@
-/** etcdserverpb.Lease: the same asked of a real etcd and of a node here, and what becomes of keys whose lease is over. */
+/** The Lease service, compared with a real etcd, and what happens to keys whose lease expires. */
 import type { Client } from '@grpc/grpc-js';
 import { afterEach, expect, test } from 'vitest';
 import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
@@ -82,7 +82,7 @@ class Asked {
 }
 
 test.skipIf(!hasEtcd)(
-  'leases are what they are in etcd (skipped: no etcd where it is not installed)',
+  'lease calls get the same responses as from etcd (skipped: no etcd where it is not installed)',
   async () => {
     const real = await startEtcd();
     closing.push(() => real.stop());
@@ -124,7 +124,7 @@ test.skipIf(!hasEtcd)(
   30_000,
 );
 
-test('what hangs on a lease goes when it is over, and not while it is renewed', async () => {
+test("a lease's keys are deleted when it expires, and not while it is renewed", async () => {
   const node = new SingleMachinePort();
   const asked = new Asked(await serve(node));
   const stream = watch(asked.client);
@@ -151,7 +151,7 @@ test('what hangs on a lease goes when it is over, and not while it is renewed', 
   expect(await asked.renew(5n)).toEqual([[5n, 0n], 0]);
 });
 
-test('who renews for long on one stream costs no more than at first', async () => {
+test('repeated renewals on one keep-alive stream do not use up the memory budget', async () => {
   const asked = new Asked(await serve(new SingleMachinePort(), 40_000));
   await asked.grant(5n, 10n);
   const stream = keepAlive(asked.client);
@@ -162,7 +162,7 @@ test('who renews for long on one stream costs no more than at first', async () =
   }
 });
 
-test('who says more than can be heard at once gets all answers, and its end after them', async () => {
+test('a keep-alive stream with 10,000 queued requests gets every response before it ends', async () => {
   const asked = new Asked(await serve(new SingleMachinePort()));
   await asked.grant(5n, 10n);
   const stream = keepAlive(asked.client);
@@ -174,7 +174,7 @@ test('who says more than can be heard at once gets all answers, and its end afte
   expect(stream.received).toHaveLength(10_000);
 });
 
-test('renewals of many share a few slots', async () => {
+test('200 concurrent lease renewals are batched into fewer than 50 log entries', async () => {
   const node = new SingleMachinePort();
   const asked = new Asked(await serve(node));
   for (let id = 1n; id <= 200n; id++) await asked.grant(id, 10n);

@@ -1,4 +1,6 @@
-/** Locks and elections as calls, asked for over the gateway, beside etcdctl, which does the same by itself with the same keys. */
+/**
+ * The Lock and Election services over the gateway, and together with etcdctl, which locks with the same keys itself.
+ */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { setImmediate as nextTurn, setTimeout as pause } from 'node:timers/promises';
@@ -37,7 +39,7 @@ async function ask<T>(port: number, path: string, body: object, signal?: AbortSi
   return (await response.json()) as T;
 }
 
-it("records an abandoned wait and the revocation of another application's lease", async () => {
+it("an abandoned wait for a lock and the revocation of another client's lease count as conflicts", async () => {
   const { port, node } = await serve();
   const conflicts = () => node.meter.traffic(0).conflicts;
   const grantor = encodeAuthor({ address: '10.0.0.7', certificate: 'batch', user: null });
@@ -59,7 +61,7 @@ it("records an abandoned wait and the revocation of another application's lease"
   ]);
 });
 
-it('gives a lock to one after the other, and passes over who has gone', async () => {
+it('a lock is granted in order, and skips a waiter that has disconnected', async () => {
   const { port, node } = await serve();
   const got: string[] = [];
   const take = async (who: string, signal?: AbortSignal) => {
@@ -83,7 +85,7 @@ it('gives a lock to one after the other, and passes over who has gone', async ()
   expect(got).toEqual(['first', 'third']);
 });
 
-it('gives no lock to a waiter whose lease has ended on the nodes that are ahead', async () => {
+it('a lock is not granted to a waiter whose lease has already been revoked on other nodes', async () => {
   const { port, node } = await serve();
   const name = base64('jobs');
   const { key } = await ask<{ key: string }>(port, 'lock/lock', { name });
@@ -95,13 +97,13 @@ it('gives no lock to a waiter whose lease has ended on the nodes that are ahead'
   expect(await waiter).toMatchObject({ message: 'mutex: session is expired' });
 });
 
-it('holds the value of an election to the limit on requests', async () => {
+it('a campaign whose value exceeds the request size limit is refused', async () => {
   const queue = new LockQueue(new SingleMachinePort(), nobody, { maxRequestBytes: 1000 });
   const campaign = { name: Buffer.from('leader'), lease: 0n, value: Buffer.alloc(1001) };
   await expect(queue.enter(campaign, new AbortController().signal)).rejects.toThrow('request is too large');
 });
 
-it('passes over a waiter with a lease of its own who has gone', async () => {
+it('a cancelled lock call with its own lease leaves no key in the queue', async () => {
   const node = new SingleMachinePort();
   const queue = new LockQueue(node, nobody);
   const name = Buffer.from('jobs');
@@ -112,7 +114,7 @@ it('passes over a waiter with a lease of its own who has gone', async () => {
 });
 
 it.for(['entering', 'giving up'])(
-  'keeps the lock of a repeated call when the first call is late with %s',
+  'a retried lock call keeps its lock when the first call is delayed in %s',
   async (step) => {
     const node = new SingleMachinePort();
     const enter = (port: SingleMachinePort, lease: bigint, signal = new AbortController().signal) =>
@@ -137,7 +139,7 @@ it.for(['entering', 'giving up'])(
   },
 );
 
-it('elects whoever campaigned first, and tells who observes', async () => {
+it('the first candidate is elected, and observers see each proclamation and the next leader', async () => {
   const { port, node } = await serve();
   const name = base64('leader');
   expect(await ask(port, 'election/leader', { name })).toMatchObject({ message: 'election: no leader' });
@@ -172,7 +174,7 @@ it('elects whoever campaigned first, and tells who observes', async () => {
   await reading;
 });
 
-it('goes on observing after the node has caught up past a compaction', async () => {
+it('an election observer keeps working after the node has caught up past a compaction', async () => {
   const [node, peer] = [new SingleMachinePort(), new SingleMachinePort()];
   let looks = 0;
   const stop = new LockQueue(node, nobody).watch(Buffer.from('leader'), () => looks++);
@@ -189,7 +191,7 @@ it('goes on observing after the node has caught up past a compaction', async () 
   expect(node.watches.size).toBe(0);
 });
 
-it('keeps a transaction out of the log that is larger than a client may send', async () => {
+it('a lock or campaign whose transaction would exceed the request size limit writes nothing', async () => {
   const { port, node } = await serve();
   const tooLarge = { message: 'etcdserver: request is too large' };
   // The transaction names the key three times.
@@ -199,7 +201,7 @@ it('keeps a transaction out of the log that is larger than a client may send', a
   expect(node.machine.keyCount).toBe(0);
 });
 
-it.for(['lock/lock', 'election/observe'])('counts the request of %s against the room of its client', async (path) => {
+it.for(['lock/lock', 'election/observe'])("a %s request counts against its client's memory budget", async (path) => {
   const { port } = await serve({ ...defaultClientServerLimits, keptBytesOfOne: 1 << 20 });
   const client = new AnyClient({ endpoint: `http://127.0.0.1:${port}`, tls: null });
   closing.push(() => client.close());
@@ -208,7 +210,7 @@ it.for(['lock/lock', 'election/observe'])('counts the request of %s against the 
 
 const hasEtcdctl = spawnSync('etcdctl', ['version']).status === 0;
 
-it.runIf(hasEtcdctl)('stands in one line with etcdctl', async () => {
+it.runIf(hasEtcdctl)('etcdctl lock waits for a lock held via the Lock service', async () => {
   const { port } = await serve();
   const { key } = await ask<{ key: string }>(port, 'lock/lock', { name: base64('jobs') });
   const other = spawn('etcdctl', ['--endpoints', `127.0.0.1:${port}`, 'lock', 'jobs', 'echo', 'mine'], {

@@ -1,4 +1,4 @@
-/** Calls that go through the whole store take as long as their client waits. */
+/** Calls that scan the whole database may run for as long as their client waits. */
 import { Client, credentials } from '@grpc/grpc-js';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
@@ -40,7 +40,7 @@ async function slowStore(store: { steps: number; readonly stepMs: number }) {
   };
 }
 
-test.for(['HashKV', 'Defragment'])('%s ends by the deadline of its client, not after seven seconds', async (name) => {
+test.for(['HashKV', 'Defragment'])("%s runs until its client's deadline, not just for 7 s", async (name) => {
   const store = { steps: 10, stepMs: 60_000 };
   const { call } = await slowStore(store);
   expect(await call(name, 3_600_000)).toBe('done');
@@ -48,7 +48,7 @@ test.for(['HashKV', 'Defragment'])('%s ends by the deadline of its client, not a
   expect(await call(name, 300_000)).toBe('etcdserver: request timed out');
 });
 
-test('a call without a deadline goes on until its client leaves', async () => {
+test('a defragmentation without a deadline runs until its client disconnects', async () => {
   const store = { steps: 1e12, stepMs: 1000 };
   const { post } = await slowStore(store);
   const leave = new AbortController();

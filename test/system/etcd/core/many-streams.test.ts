@@ -77,7 +77,7 @@ const largePut = {
   request: pb.PutRequest.create({ key: Buffer.from('a'), value: Buffer.alloc(50_000) }),
 } as const;
 
-test('a watcher that reads nothing waits, and then hears everything in order', async () => {
+test('a watcher that stops reading stays open, and later gets every event in order', async () => {
   const { node, watch, watchers, stallLimit } = await connected({ stalledMs: 200 });
   const { stream, revisions } = watch();
   await watchers(1);
@@ -90,7 +90,7 @@ test('a watcher that reads nothing waits, and then hears everything in order', a
   expect(revisions).toEqual(Array.from({ length: 100 }, (_, at) => at + 2));
 });
 
-test('watchers that read nothing give way when they take the room of calls', async () => {
+test('watchers that do not read are closed when other calls need their memory', async () => {
   const { node, put, watch, watchers } = await connected({ stalledMs: 200, keptBytes: 1_000_000 });
   for (let at = 0; at < 30; at++) watch().stream.pause();
   await watchers(30);
@@ -99,7 +99,7 @@ test('watchers that read nothing give way when they take the room of calls', asy
   await until('a large put', async () => (await put('x'.repeat(150_000)).status) === 0, WAIT_MS);
 });
 
-test('one connection carries 5,000 watch streams and calls beside them, and outlives their cancellation', async () => {
+test('one connection carries 5,000 watch streams and other calls, and survives their cancellation', async () => {
   const { put, watch, watchers } = await connected();
   const kept = watch();
   const many: (typeof kept)[] = [];
@@ -116,14 +116,14 @@ test('one connection carries 5,000 watch streams and calls beside them, and outl
   await until('both events', () => kept.revisions.length === 2, WAIT_MS);
 });
 
-test('a stream for which there is no room is refused at once, and calls go on', async () => {
+test('a watch stream beyond the memory budget is refused at once, and other calls still work', async () => {
   const { put, watch } = await connected({ keptBytesOfOne: 2_000_000 });
   const many = Array.from({ length: 500 }, watch);
   expect(await many.at(-1)?.status).toBe(14);
   await until('a put', async () => (await put().status) === 0, WAIT_MS);
 });
 
-test('cancelled calls count until their work ends', async () => {
+test('cancelled calls count against the memory budget until their work ends', async () => {
   const { node, put } = await connected({ keptBytesOfOne: 100_000 });
   const propose = node.propose.bind(node);
   const held: (() => void)[] = [];

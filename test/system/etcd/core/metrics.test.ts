@@ -73,7 +73,7 @@ async function certificates() {
   };
 }
 
-test('answers over HTTP/1.1, and makes the text once a second at most', async () => {
+test('/metrics is served over HTTP/1.1, and rendered at most once a second', async () => {
   const port = await serve();
   const first = await get(port, '/metrics');
   expect(first).toEqual({
@@ -84,7 +84,7 @@ test('answers over HTTP/1.1, and makes the text once a second at most', async ()
   expect((await get(port, '/metrics?x=1')).text).toBe(first.text);
 });
 
-test('answers over HTTP/2, beside gRPC', async () => {
+test('/metrics is served over HTTP/2 on the gRPC port', async () => {
   const port = await serve();
   expect(await getOverHttp2(http2.connect(`http://127.0.0.1:${port}`))).toEqual({
     status: 200,
@@ -92,13 +92,13 @@ test('answers over HTTP/2, beside gRPC', async () => {
   });
 });
 
-test('has nothing else', async () => {
+test('paths other than /metrics, including path traversal, get 404', async () => {
   const port = await serve();
   expect((await get(port, '/')).status).toBe(404);
   expect((await get(port, '/metrics/../etc')).status).toBe(404);
 });
 
-test('with TLS asks for a certificate of the cluster, over both', async () => {
+test('with TLS, /metrics requires a client certificate over HTTP/1.1 and HTTP/2', async () => {
   const { server, client } = await certificates();
   const port = await serve(server);
   expect((await get(port, '/metrics', client)).status).toBe(200);
@@ -107,7 +107,7 @@ test('with TLS asks for a certificate of the cluster, over both', async () => {
   await expect(get(port, '/metrics', { ca: client.ca })).rejects.toThrow(/certificate|socket hang up|ECONNRESET/);
 });
 
-test('closes a connection that never ends its request', async () => {
+test('a connection that never finishes its /metrics request is closed', async () => {
   const port = await serve();
   const socket = (await import('node:net')).connect(port, '127.0.0.1');
   socket.on('error', () => {});

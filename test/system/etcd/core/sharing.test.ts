@@ -1,4 +1,4 @@
-/** Two applications at one client port: what each holds, who is refused first, and what a limit does. */
+/** Two applications share one client port: what each holds, who is refused first, and what a limit does. */
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { base64, enableAuth } from '../../../fixtures/etcd/any-call.ts';
 import { connect, serve } from '../../../fixtures/etcd/two-applications.ts';
@@ -12,8 +12,8 @@ const key = base64('a/1');
 const watch = { create_request: { key } };
 const block = { client: 'leaky', rate: 0, ttlMs: 600_000, version: 1 };
 
-describe.each(['grpc', 'json'] as const)('by %s', (way) => {
-  test('a block refuses requests and frees watches, keeps leases, spares others, and can be removed', async () => {
+describe.each(['grpc', 'json'] as const)('with two clients over %s', (way) => {
+  test('blocking one refuses its calls and ends its watches, but spares its leases and the other', async () => {
     const { node, sharing, leaky, tidy, heldBy } = await serve();
     const { ID } = await leaky.must('lease/grant', { TTL: '2' }, { way });
     const events = leaky.answers('watch', watch, { way });
@@ -39,7 +39,7 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
     await leaky.must('kv/put', { key }, { way });
   });
 
-  test("a quiet client's put passes those that another client has waiting", async () => {
+  test("a quiet client's put overtakes the queued puts of a busy client", async () => {
     const { node, sharing, leaky, tidy } = await serve();
     await tidy.must('kv/range', { key }, { way });
     const propose = node.propose.bind(node);
@@ -56,7 +56,7 @@ describe.each(['grpc', 'json'] as const)('by %s', (way) => {
   test.for([
     ['lock/lock', 'lock/unlock'],
     ['election/campaign', 'election/resign'],
-  ] as const)('calls of %s are queued, but occupy no seat while they wait for the holder', async ([enter, leave]) => {
+  ] as const)('%s calls use no concurrency slot while they wait for the holder', async ([enter, leave]) => {
     const { node, sharing, leaky, tidy } = await serve();
     const { header: _, ...held } = await tidy.must(enter, { name: key }, { way });
     const propose = node.propose.bind(node);
@@ -92,7 +92,7 @@ test('a limit on a user spares another user of the same connection', async () =>
   await tidy.must('kv/put', { key }, { token: root });
 });
 
-test('a leak of watches is named, and leaves room for the watches of others', async () => {
+test('a client that leaks watches is reported, and other clients can still watch', async () => {
   const { leaky, tidy, heldBy } = await serve({ keptBytes: 4_000_000 });
   const large = { create_request: { key, range_end: base64('z'.repeat(10_000)) } };
   while (!(await leaky.answers('watch', large).next()).value?.['canceled']);
@@ -102,7 +102,7 @@ test('a leak of watches is named, and leaves room for the watches of others', as
 });
 
 test.for(['lease/grant', 'lock/lock', 'election/campaign'])(
-  'leases leaked by %s do not fill the quota',
+  'leases that a client leaks through %s cannot fill the quota',
   async (path) => {
     const { node, leaky, tidy, heldBy } = await serve();
     // The first key allocates 256 KiB.
@@ -115,7 +115,7 @@ test.for(['lease/grant', 'lock/lock', 'election/campaign'])(
   },
 );
 
-test('a leak of connections leaves room for others, and a block closes most of them', async () => {
+test('a client that leaks connections leaves room for others, and a block closes most of them', async () => {
   const { sharing, as, heldBy, node } = await serve({ connections: 48 });
   while (!node.meter.totals().refusedHandshakes.overLimit)
     await (await as('leaky')).call('kv/range', { key }).catch(() => null);
@@ -125,7 +125,7 @@ test('a leak of connections leaves room for others, and a block closes most of t
   await until('fewer connections', () => heldBy('leaky')?.connections === 8);
 });
 
-test('a limit that one node is given reaches the others, and holds at a node that restarts alone', async () => {
+test('a client limit set on one node reaches its peers, and survives a restart without a quorum', async () => {
   const cluster = await createTestCluster(2);
   onTestFinished(() => cluster.close());
   await cluster.begin();

@@ -59,7 +59,7 @@ async function grpcStatusOf(endpoint: string, call: { method: string; timeout: s
 }
 
 describe.skipIf(!hasEtcd).each(['grpc', 'json'] as const)(
-  'as in etcd, by %s (skipped: no etcd where it is not installed)',
+  'as in etcd, over %s (skipped: no etcd where it is not installed)',
   (way) => {
     let servers: { endpoint: string; stop: () => Promise<unknown> }[];
     let clients: AnyClient[];
@@ -92,7 +92,7 @@ describe.skipIf(!hasEtcd).each(['grpc', 'json'] as const)(
       return ours;
     }
 
-    test('the status and the hash have every field', async () => {
+    test('Status, HashKV and AuthStatus return the same fields', async () => {
       const [status] = await expectSame('maintenance/status', {});
       expect(status).toMatchObject({ storageVersion: '3.6.0' });
       expect(await expectSame('maintenance/hashkv', {})).toMatchObject([{ hash_revision: '6' }]);
@@ -121,7 +121,7 @@ describe.skipIf(!hasEtcd).each(['grpc', 'json'] as const)(
           { cancel_request: { watch_id: 7 } },
         ],
       ],
-    ])('a watch answers %s', async ([, count, requests]) => {
+    ])('a watch gives the same responses for %s', async ([, count, requests]) => {
       await expectSame('watch', requests, { count });
     });
 
@@ -191,7 +191,7 @@ describe.skipIf(!hasEtcd).each(['grpc', 'json'] as const)(
       expect(code === 0 ? [0] : [code, 'reset']).toContain(theirs);
     });
 
-    test('a snapshot counts its remaining bytes down in small messages, and its hash follows', async () => {
+    test('a snapshot is streamed in small messages with the remaining byte count, and then its hash', async () => {
       const value = Buffer.alloc(700_000, 'x').toString('base64');
       for (const client of clients) {
         for (const key of ['x', 'y', 'z']) await client.must('kv/put', { key: base64(key), value });
@@ -212,7 +212,7 @@ describe.skipIf(!hasEtcd).each(['grpc', 'json'] as const)(
   },
 );
 
-test('an empty database has a size, because etcdctl 3.6 divides by it', async ({ onTestFinished }) => {
+test('an empty database reports a non-zero size, because etcdctl 3.6 divides by it', async ({ onTestFinished }) => {
   const { endpoint, stop } = await serve();
   onTestFinished(stop);
   const status = await fetch(`${endpoint}/v3/maintenance/status`, { method: 'POST' });
@@ -236,7 +236,7 @@ test("without a leader, the gateway answers 504 at the client's deadline, and ot
     expect([path, await statusOf(path, '200m'), await statusOf(path, '1M')]).toEqual([path, 504, 503]);
 });
 
-test('a call that the node is still working on gets code 4 at its deadline', async ({ onTestFinished }) => {
+test('a call that is still running at its deadline fails with DEADLINE_EXCEEDED', async ({ onTestFinished }) => {
   const node = new SingleMachinePort();
   node.readBarrier = () => new Promise(() => {});
   const { endpoint, stop } = await serve(node);
@@ -244,16 +244,13 @@ test('a call that the node is still working on gets code 4 at its deadline', asy
   expect(await grpcStatusOf(endpoint, { method: 'KV/Range', timeout: '200m', part: 'whole' })).toBe(4);
 });
 
-test.for([129, 200])(
-  'a transaction of %i levels is refused by gRPC for its depth',
-  async (levels, { onTestFinished }) => {
-    const { endpoint, stop } = await serve();
-    const channel = new GrpcChannel({ endpoint, tls: null }, { callMs: 30_000, connectMs: 30_000 });
-    onTestFinished(stop);
-    onTestFinished(() => channel.close());
-    let request: object = { success: [{ request_put: { key: all.key } }] };
-    for (let level = 1; level < levels; level++) request = { success: [{ request_txn: request }] };
-    const answer = channel.unary('/etcdserverpb.KV/Txn', TxnRequest.encode(TxnRequest.fromJSON(request)).finish());
-    await expect(answer).rejects.toThrow('transactions can be nested at most 128 levels deep');
-  },
-);
+test.for([129, 200])('a gRPC transaction nested %i levels deep is refused', async (levels, { onTestFinished }) => {
+  const { endpoint, stop } = await serve();
+  const channel = new GrpcChannel({ endpoint, tls: null }, { callMs: 30_000, connectMs: 30_000 });
+  onTestFinished(stop);
+  onTestFinished(() => channel.close());
+  let request: object = { success: [{ request_put: { key: all.key } }] };
+  for (let level = 1; level < levels; level++) request = { success: [{ request_txn: request }] };
+  const answer = channel.unary('/etcdserverpb.KV/Txn', TxnRequest.encode(TxnRequest.fromJSON(request)).finish());
+  await expect(answer).rejects.toThrow('transactions can be nested at most 128 levels deep');
+});

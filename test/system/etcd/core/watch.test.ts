@@ -1,4 +1,4 @@
-/** etcdserverpb.Watch: the same to watch in a real etcd and here, and what happens to those who take nothing or whom nobody leads. */
+/** The Watch service, compared with a real etcd, and its handling of slow readers and of a missing leader. */
 import { afterEach, expect, test } from 'vitest';
 import { createClientServer } from '../../../../cluster-node/server/api/client-server.ts';
 import {
@@ -49,7 +49,7 @@ function bare({ header, ...response }: pb.WatchResponse) {
 }
 
 test.skipIf(!hasEtcd)(
-  'watchers hear the same as in etcd (skipped: no etcd where it is not installed)',
+  'watchers get the same events as from etcd for random writes (skipped: no etcd where it is not installed)',
   async () => {
     const real = await startEtcd();
     closing.push(() => real.stop());
@@ -118,7 +118,7 @@ function inWords(event: Event): string {
 }
 
 test.skipIf(!hasEtcd)(
-  'what is wrong with a wish is told as by etcd (skipped: no etcd where it is not installed)',
+  'invalid watch requests get the same responses as from etcd (skipped: no etcd where it is not installed)',
   async () => {
     const real = await startEtcd();
     closing.push(() => real.stop());
@@ -149,7 +149,7 @@ test.skipIf(!hasEtcd)(
   30_000,
 );
 
-test('a progress is told once everything before it was, for all watchers of the stream', async () => {
+test('a progress response is sent only after all earlier events of the stream', async () => {
   const node = new SingleMachinePort();
   const { endpoint } = await serve(node);
   for (let at = 0; at < 2000; at++) await node.propose(put(`key ${at}`));
@@ -162,7 +162,7 @@ test('a progress is told once everything before it was, for all watchers of the 
   expect(before.reduce((sum, { events }) => sum + events.length, 0)).toBe(2000);
 });
 
-test('a progress is told when all who were behind have been given up', async () => {
+test('a pending progress response is sent once the watcher that delayed it is cancelled', async () => {
   const node = new SingleMachinePort();
   const { endpoint } = await serve(node);
   await node.propose(put('a'));
@@ -175,7 +175,7 @@ test('a progress is told when all who were behind have been given up', async () 
   expect(stream.received.map(({ watchId }) => watchId)).toEqual([0n, 1n, 1n, -1n]);
 });
 
-test('no progress is told before the changes that it stands for, though a watcher is given up meanwhile', async () => {
+test('a progress response follows its events even if another watcher is cancelled meanwhile', async () => {
   const node = new SingleMachinePort();
   const { endpoint } = await serve(node);
   const everything = { key: Buffer.from('a'), rangeEnd: Buffer.from('b') };
@@ -197,7 +197,7 @@ test('no progress is told before the changes that it stands for, though a watche
   ]);
 });
 
-test('who takes nothing is told later, costs little, and misses nothing', async () => {
+test('a watcher that pauses stays within its memory budget, and later gets every event', async () => {
   const node = new SingleMachinePort();
   const { endpoint } = await serve(node, { keptBytesOfOne: 2_000_000 });
   const stream = listen(endpoint);
@@ -214,7 +214,7 @@ test('who takes nothing is told later, costs little, and misses nothing', async 
   expect(stream.status).toBeNull();
 });
 
-test('a crowd gets its events in few responses, in order, and all of them before a progress or a cancellation', async () => {
+test('many watchers get their events batched and in order, before any progress or cancellation', async () => {
   const node = new SingleMachinePort();
   const stream = listen((await serve(node)).endpoint);
   for (let at = 0; at < MIN_WATCHERS_TO_BATCH; at++) stream.send(creation('a', { prevKv: at % 4 === 0 }));
@@ -235,7 +235,7 @@ test('a crowd gets its events in few responses, in order, and all of them before
   }
 });
 
-test('watchers that come and go on one stream cost nothing in the end', async () => {
+test('cancelled watchers free their memory, and watchers beyond the budget are refused', async () => {
   const node = new SingleMachinePort();
   const { endpoint } = await serve(node, { keptBytesOfOne: 100_000 });
   const stream = listen(endpoint);
@@ -255,7 +255,7 @@ test('watchers that come and go on one stream cost nothing in the end', async ()
   await until('the news', () => stream.received.length === 1500 + node.watches.size);
 });
 
-test('what streams keep is given back with them', async () => {
+test('closed watch and keep-alive streams free all their memory', async () => {
   const node = new SingleMachinePort();
   const { endpoint } = await serve(node, { keptBytes: 300_000, keptBytesOfOne: 300_000 });
   const client = clientOf(endpoint);
@@ -279,7 +279,7 @@ test('what streams keep is given back with them', async () => {
   expect(await ask(channel, put('b', 'x'.repeat(260_000)))).toBeTypeOf('object');
 });
 
-test('a large revision comes in parts where the client wants that, and whole elsewhere', async () => {
+test('a large revision is sent in fragments only to watchers that ask for that', async () => {
   const node = new SingleMachinePort();
   const { endpoint } = await serve(node);
   const value = 'x'.repeat(700_000);
@@ -301,7 +301,7 @@ test('a large revision comes in parts where the client wants that, and whole els
   expect(heard(1n)).toHaveLength(1);
 });
 
-test('idle watchers that wish so are told how far they are', async () => {
+test('an idle watcher with progress_notify gets the current revision', async () => {
   const node = new SingleMachinePort();
   const { endpoint } = await serve(node, { progressMs: 100 });
   const stream = listen(endpoint);
@@ -318,7 +318,7 @@ test('idle watchers that wish so are told how far they are', async () => {
   expect(bare(progress)).toMatchObject({ watchId: 1n, revision: 2n });
 });
 
-test('a quiet stream is not taken for a stalled one; without a leader it ends for who wants one, and for all when the node stops', async () => {
+test('an idle watch stream ends only if it requires a missing leader, or when the node stops', async () => {
   const node = new SingleMachinePort();
   const { endpoint, server } = await serve(node, { stalledMs: 200 });
   const streams: Conversation<pb.WatchRequest, pb.WatchResponse>[] = [{}, { hasleader: 'true' }].map((headers) =>

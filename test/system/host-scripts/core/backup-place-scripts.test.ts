@@ -11,7 +11,7 @@ import {
   streamSegmentFiles,
 } from '../../../../electron/engine/backups/place-scripts.ts';
 
-describe.skipIf(process.platform !== 'linux')('reading backups on a host', () => {
+describe.skipIf(process.platform !== 'linux')('the scripts that read backups on a host', () => {
   let folder = '';
   const run = (shell: unknown, env = process.env) => {
     const { command, stdin: input } = shell as { command: string; stdin?: string };
@@ -28,20 +28,20 @@ describe.skipIf(process.platform !== 'linux')('reading backups on a host', () =>
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  it('follows no link to a file', () => {
+  it('do not follow a symlink to a file', () => {
     const listed = run(listBackups.shell({ path: folder, asNode: false, clusterId: null, mayBeMissing: false }));
     expect(listed).toMatchObject({ status: 0, stdout: 'a.c-1.1.backup.json\na.c-1.1.backup\n' });
     expect(read('a.c-1.3.backup')).toMatchObject({ status: 1, stdout: '' });
   });
 
-  it('says why a directory cannot be opened', () => {
+  it('say why a directory cannot be opened', () => {
     const at = { path: join(folder, 'missing'), asNode: false, clusterId: 'c-1', mayBeMissing: false };
     const stderr = 'the directory cannot be opened (No such file or directory); check its mount and permissions\n';
     for (const script of [listBackups, listSegmentFiles])
       expect(run(script.shell(at))).toMatchObject({ status: 1, stderr });
   });
 
-  it('lists pieces, and reads many up to the first that is no plain file', () => {
+  it('list archived segments, and read several up to the first that is not a regular file', () => {
     const at = { path: folder, asNode: false };
     const list = () => run(listSegmentFiles.shell({ ...at, clusterId: 'c-1' }));
     expect(list()).toMatchObject({ status: 0, stdout: '' });
@@ -66,7 +66,7 @@ describe.skipIf(process.platform !== 'linux')('reading backups on a host', () =>
     }
   });
 
-  it.skipIf(process.getuid?.() !== 0)('follows no link to a folder as root, unless the nodes are root too', () => {
+  it.skipIf(process.getuid?.() !== 0)('follow no directory symlink as root, unless nodes run as root too', () => {
     expect(read('link/a.c-1.1.backup')).toMatchObject({ status: 1, stdout: '' });
     expect(read('link/a.c-1.1.backup', true)).toMatchObject({ status: 0, stdout: 'a.c-1.1.backup' });
   });

@@ -76,7 +76,7 @@ function share({ hosts, senders }: Record<'hosts' | 'senders', number[]>) {
   };
 }
 
-describe.skipIf(process.getuid?.() !== 0)('a share on which each host can read only its own files', () => {
+describe.skipIf(process.getuid?.() !== 0)('a backup share on which each host can read only its own files', () => {
   it('is listed and restored through all hosts together', async () => {
     const { list, restore } = share({ hosts: [C, B, A], senders: [A, B, B, C, A, B] });
     expect(await list()).toMatchObject({ periods: [{ to: { revision: 7 } }], gaps: [], unknown: [] });
@@ -91,7 +91,7 @@ describe.skipIf(process.getuid?.() !== 0)('a share on which each host can read o
     expect(await restore()).toMatchObject({ description: { revision: 3 } });
   });
 
-  it('does not pass an earlier revision off as the latest when no host can read the last segment', async () => {
+  it('refuses to restore an earlier revision as the latest if no host can read the last segment', async () => {
     const { list, restore } = share({ hosts: [A, B], senders: [B, C] });
     expect(await list()).toMatchObject({
       gaps: [{ from: { revision: 2 } }],

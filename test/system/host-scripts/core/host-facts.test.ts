@@ -9,8 +9,8 @@ import { hostFactsScript, parseHostFacts } from '../../../../electron/engine/hos
 
 const at = { host: 'alpha', nowUnixMs: 5 };
 
-describe('facts of a host', () => {
-  it.skipIf(process.platform !== 'linux')('are gathered from a real shell', async () => {
+describe('the host facts script', () => {
+  it.skipIf(process.platform !== 'linux')("reports this machine's OS, CPUs, memory, ports and time", async () => {
     const server = createServer().listen(0, '127.0.0.21');
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
@@ -30,7 +30,7 @@ describe('facts of a host', () => {
     expect(Math.abs((gathered.hostUnixMs ?? 0) - Date.now())).toBeLessThan(10_000);
   });
 
-  it.skipIf(process.platform !== 'linux')('believe what is known of the login, and do not ask it again', () => {
+  it.skipIf(process.platform !== 'linux')('reuses the known user, privilege and libc without detection', () => {
     const known = { user: 'o’brien the first', privilege: 'none', libc: 'glibc 2.31' } as const;
     const stdout = execFileSync('sh', ['-s'], {
       input: hostFactsScript({ address: '127.0.0.21' }, known),
@@ -40,7 +40,7 @@ describe('facts of a host', () => {
   });
 
   it.skipIf(process.getuid?.() !== 0)(
-    'know a home that is mounted noexec, also with a blank in its name (needs root: mount)',
+    'detects a noexec home directory, even with a space in its name (needs root: mount)',
     () => {
       const home = mkdtempSync(join(tmpdir(), 'synod 5% home '));
       execFileSync('mount', ['-t', 'tmpfs', '-o', 'noexec,size=1m,nr_inodes=64', 'synod 1 test', home]);
@@ -68,7 +68,7 @@ describe('facts of a host', () => {
     },
   );
 
-  it.skipIf(process.platform !== 'linux')('have the time of any date that tells nanoseconds', () => {
+  it.skipIf(process.platform !== 'linux')('reads the clock only from a date that prints nanoseconds', () => {
     const stdout = execFileSync('sh', ['-s'], { input: hostFactsScript({ address: '127.0.0.21' }), encoding: 'utf8' });
     const read = (clock: string) => parseHostFacts(`${stdout}clock=${clock}\n`, at).hostUnixMs;
     expect(['1777165239.094933752', '1777165239.94933752', '1777165239.%N'].map(read)).toEqual([
@@ -79,7 +79,7 @@ describe('facts of a host', () => {
   });
 
   it.skipIf(process.getuid?.() !== 0).for(['max', 'high'])(
-    "have the limit in memory.%s of the login's control groups (needs root: mount)",
+    "reports the memory.%s limit of the login's cgroup (needs root: mount)",
     (limit) => {
       const prepare = `mount -t tmpfs groups /sys/fs/cgroup; echo ${2 ** 28} >/sys/fs/cgroup/memory.${limit}; exec sh -s`;
       const input = hostFactsScript({ address: '127.0.0.21' });
@@ -88,7 +88,7 @@ describe('facts of a host', () => {
     },
   );
 
-  it('refuses what is not its own output', () => {
+  it('has its output refused if that is incomplete or from another program', () => {
     expect(() => parseHostFacts('Welcome to alpha!\nhome=/home/ops\n', at)).toThrow(
       /returned unexpected system information/,
     );

@@ -12,8 +12,8 @@ import { parseHostProbe, hostProbeScript } from '../../../../electron/engine/cha
 const shell = (script: string, env: NodeJS.ProcessEnv = process.env) =>
   execFileSync('sh', ['-s'], { input: script, encoding: 'utf8', env });
 
-describe.skipIf(process.platform !== 'linux')('the probe', () => {
-  it('reads this machine', () => {
+describe.skipIf(process.platform !== 'linux')('the host probe script', () => {
+  it("reports this machine's file system, memory and rights", () => {
     const probe = parseHostProbe(shell(hostProbeScript('/var/lib/not/there/yet')), 'alpha');
     expect(probe.data).toMatchObject({ at: '/var/lib', fileSystem: { mountPoint: expect.stringMatching(/^\//) } });
     expect(probe.data.fileSystem?.freeBytes).toBeGreaterThan(0);
@@ -22,7 +22,7 @@ describe.skipIf(process.platform !== 'linux')('the probe', () => {
     expect(probe.rights).toBe(process.getuid?.() === 0 ? 'root' : probe.rights);
   });
 
-  it('asks of a machine that is known only what another login may find otherwise', () => {
+  it('skips the machine-wide checks for a machine that is already known', () => {
     const whole = 'rights=none\ndataAt=/\nclockService=chrony\nsmart=\n';
     const script = hostProbeScript('/var/lib', { isKnownMachine: true });
     const own = shell(script);
@@ -33,7 +33,7 @@ describe.skipIf(process.platform !== 'linux')('the probe', () => {
     });
   });
 
-  it('reads what a drive behind smartctl says of itself, and nothing where smartctl says nothing', () => {
+  it("reports each drive's SMART verdict, and none for a virtual disk", () => {
     const output = (smart: string) => `rights=none\ndataAt=/\nsmart=${smart}\n`;
     const drive = (name: string) =>
       JSON.stringify({ smartctl: {}, device: { name, type: 'sat', protocol: 'ATA' }, smart_status: { passed: false } });
@@ -49,14 +49,14 @@ describe.skipIf(process.platform !== 'linux')('the probe', () => {
     expect(parseHostProbe(output(''), 'alpha').drives).toEqual([]);
   });
 
-  it('refuses what is not its own output', () => {
+  it('has its output refused if that is invalid or from another program', () => {
     expect(() => parseHostProbe('Welcome to alpha!\nrights=everything\ndataAt=/\n', 'alpha')).toThrow(
       /rights is missing/,
     );
   });
 });
 
-describe.skipIf(process.platform !== 'linux')('the measurement of syncs', () => {
+describe.skipIf(process.platform !== 'linux')('the disk sync measurement', () => {
   it('times a real disk and leaves nothing behind', () => {
     const folder = mkdtempSync(join(tmpdir(), 'synod-sync-'));
     const sync = parseDiskSyncLatency(shell(diskSyncScript(folder)));
@@ -67,7 +67,7 @@ describe.skipIf(process.platform !== 'linux')('the measurement of syncs', () => 
     rmdirSync(folder);
   });
 
-  it('takes percentiles after the first writes, and says nothing of too few', () => {
+  it('skips the first writes in its percentiles, and gives no result for too few samples', () => {
     const lines = (count: number) =>
       Array.from(
         { length: count },

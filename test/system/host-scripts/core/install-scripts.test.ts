@@ -38,7 +38,7 @@ import {
   countStepsDone,
 } from '../../../../electron/engine/changes/install/host/step-script.ts';
 
-describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
+describe.skipIf(process.platform !== 'linux')('the installation scripts', () => {
   let home: string;
   let place: HostPaths;
   beforeEach(() => {
@@ -82,7 +82,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
   const apply = (resources: readonly HostResource[]) =>
     run(hostStepsScript(planHost(resources, observe(resources)).filter(isScriptedStep), at()));
 
-  it('bring an empty home to what is wanted, once, whatever the umask and the contents', () => {
+  it('install into an empty home directory with the right modes, whatever the umask', () => {
     expect(obstacle()).toBeNull();
     const done = run(
       `umask 000\n${hostStepsScript(planHost(wanted(), observe(wanted())).filter(isScriptedStep), at())}`,
@@ -98,7 +98,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     expect(obstacle()).toBeNull();
   });
 
-  it('tell systemd of a deleted unit although the connection is lost', async () => {
+  it('reload systemd after deleting a unit, even if the connection is lost', async () => {
     const unit = '.config/systemd/user/synod-gone.timer';
     put(unit);
     put('bin/systemctl', '#!/bin/sh\necho "$@" >> "$HOME/calls"');
@@ -112,7 +112,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     expect(readFileSync(join(home, 'calls'), 'utf8')).toBe('--user daemon-reload\n');
   });
 
-  it('see and mend what was changed by hand', () => {
+  it('detect and repair a file that was edited by hand', () => {
     apply(wanted());
     const { config } = place.node(nodeId);
     writeFileSync(config, readFileSync(config, 'utf8').replace('300', '400'), { mode: 0o644 });
@@ -123,7 +123,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     expect(statSync(config).mode & 0o777).toBe(0o600);
   });
 
-  it('put nothing through a link', () => {
+  it('refuse to write through a symlink', () => {
     put('victim', 'precious');
     const steps = planHost(wanted(), observe(wanted())).filter(isScriptedStep);
     mkdirSync(place.node(nodeId).configDir, { recursive: true });
@@ -136,7 +136,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     expect(readFileSync(join(home, 'victim'), 'utf8')).toBe('precious');
   });
 
-  it.skipIf(process.getuid?.() !== 0)('leave no half file on a full disk (needs root: mount)', () => {
+  it.skipIf(process.getuid?.() !== 0)('leave no partial file on a full disk (needs root: mount)', () => {
     const steps = planHost(wanted(), observe(wanted())).filter(isScriptedStep);
     spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=16k,nr_inodes=64', 'tmpfs', home]);
     try {
@@ -178,12 +178,12 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     ['a link in place of ~/.synod', () => link('.synod'), 'foreignFiles'],
     ['a link in place of the data', () => link(`.synod/nodes/${nodeId}/data`), 'foreignFiles'],
     ['data without a configuration', () => put(`.synod/nodes/${nodeId}/data/log`), 'foreignData'],
-  ])('see %s', (_what, prepare, kind) => {
+  ])('report %s as an obstacle', (_what, prepare, kind) => {
     prepare();
     expect(obstacle()).toMatchObject({ kind });
   });
 
-  it('see names that could pass for lines of the script, and take them for nothing else', () => {
+  it('are not misled by file names that look like lines of their own output', () => {
     apply(wanted());
     put('.synod/runtime/a\ne\t.synod/x\t81ed\tops\tops\t1\t1');
     symlinkSync(`x\nn\t${home}${dataDir}`, join(home, '.synod/releases/evil'));
@@ -197,7 +197,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     ]);
   });
 
-  it('leave the programs to a console that sets up another cluster', () => {
+  it('keep the runtime while another cluster is being installed', () => {
     apply(wanted());
     put('.synod/runtime/node-24/node');
     put('.synod/locks/c-bbbbbbbb.json', '{}');
@@ -220,7 +220,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     return leftoverPaths({ ...goneInput(), observed }, observed);
   };
 
-  it('take all of it off again, unfinished uploads and things aside with it', () => {
+  it('remove everything on uninstall, including partial uploads and temporary files', () => {
     apply(wanted());
     put('.synod/runtime/node-24/node');
     put('.synod/runtime/node-23/node.part');
@@ -241,7 +241,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     expect(stdout).toContain(`synced ${home}/disk/synod/ with []`);
   });
 
-  it('remove only what was installed, and name what stays', () => {
+  it('remove only what they installed, and list what remains', () => {
     put('.synod/runtime/node-1/node');
     put('.synod/runtime/node-2/node');
     put('.synod/runtime/node-2/.hidden');
@@ -262,7 +262,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     expect(left()).toContain(join(home, '.synod/releases/notes.txt'));
   });
 
-  it('see a node running, since when, and no other process that has its number', () => {
+  it('detect a running node and its start time, but not another process with its pid', () => {
     const own = identifyProcess(process.pid);
     if (own === null) throw new Error('this process runs');
     const service = () => observe(wanted()).services.get(nodeId);
@@ -292,7 +292,7 @@ describe.skipIf(process.platform !== 'linux')('scripts on a host', () => {
     }
   });
 
-  it.each(['home', 'system'] as const)('have the systemd of the %s place forget a node that failed', (name) => {
+  it.each(['home', 'system'] as const)('reset a failed systemd unit in %s mode', (name) => {
     // A systemctl that knows one unit, whose file is missing.
     const systemctl = `#!/bin/sh
 state=$(cat "$HOME/state"); echo "$*" >> "$HOME/asked"
@@ -326,7 +326,7 @@ esac`;
     expect(plan()).toEqual([]);
   });
 
-  it('stop the processes that were written down, and no others', () => {
+  it('stop the processes in the pid files, but not others that reuse those pids', () => {
     const started: ChildProcess[] = [];
     const record = (name: string, change: Record<string, unknown> = {}) => {
       const child = spawn('sleep', ['60']);

@@ -1,4 +1,4 @@
-/** Runs listener and caller as real processes, in each language that a host may have. */
+/** Runs the link probe's listener and caller as real processes, in each language that a host may have. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
@@ -65,9 +65,9 @@ const languages = [
   ['perl', only.bind(null, 'perl', 'uname')],
 ] as const;
 
-describe.skipIf(process.platform !== 'linux')('calls between hosts', () => {
+describe.skipIf(process.platform !== 'linux')('the link probe between hosts', () => {
   for (const [language, path] of languages) {
-    it(`an open way is told from a shut one and from another program, in ${language}`, async () => {
+    it(`distinguishes an open port, a closed one and another program, in ${language}`, async () => {
       const env = path();
       const [open, shut, silent] = [await freePort(), await freePort(), createServer().listen(0, address)];
       await once(silent, 'listening');
@@ -97,13 +97,13 @@ describe.skipIf(process.platform !== 'linux')('calls between hosts', () => {
     });
   }
 
-  it('reports each of many targets, also where Python writes unbuffered', async () => {
+  it('reports each of 200 targets, even with unbuffered Python output', async () => {
     const ports = Array.from({ length: 200 }).fill(await freePort()) as number[];
     const env = { ...only('python3'), PYTHONUNBUFFERED: '1' };
     expect(await call(env, 'abc', ports)).toHaveLength(200);
   });
 
-  it('the listener ends with its input', async () => {
+  it('stops its listener when standard input closes', async () => {
     const port = await freePort();
     await listen(only('perl'), 'abc', [port]);
     const [listener] = listeners;
@@ -111,7 +111,7 @@ describe.skipIf(process.platform !== 'linux')('calls between hosts', () => {
     expect(await once(listener as ChildProcess, 'exit')).toEqual([0, null]);
   });
 
-  it('says that a host has no interpreter', async () => {
+  it('exits with a distinct code if the host has no interpreter', async () => {
     const failed = await run('/bin/sh', ['-c', linkProbeConnectCommand('abc', [])], { env: only() }).catch(
       (error) => error,
     );

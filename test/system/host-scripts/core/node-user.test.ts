@@ -63,8 +63,8 @@ async function expectOutsideKept(host: SystemHost, step: Step, outcome: RegExp):
   expect(ended).toMatch(outcome);
 }
 
-describe.skipIf(!canMakeHost)('a link in a node’s folders changes nothing outside (needs root: unshare)', () => {
-  describe.each(['root', 'synod'])('if its target belongs to %s', (owner) => {
+describe.skipIf(!canMakeHost)('root follows no node-owned link (needs root: unshare)', () => {
+  describe.each(['root', 'synod'])('to a target owned by %s', (owner) => {
     it.each<[Step, string, RegExp]>([
       ['fence', linkAt(`$data/${FORMER_SUPERBLOCK_FILE}`), DONE],
       ['fence', linkAt('$data/superseded', '$outside/file'), DONE],
@@ -84,7 +84,7 @@ describe.skipIf(!canMakeHost)('a link in a node’s folders changes nothing outs
       ['upload', `cat seed > $outside/file; ${linkAt('$state/seed.snapshot', '$outside/file')}`, DONE],
       ['upload', linkAt('$state/seed.snapshot.part', '$outside/file'), DONE],
       ['fence', 'ln $outside/file $data/hard-link', DONE],
-    ])('%s after `%s`', async (step, prepare, outcome) => {
+    ])('in the step %s after `%s`', async (step, prepare, outcome) => {
       const host = await systemHost();
       await host.shell(`chown -R ${owner} $outside; ${prepare}`);
       await expectOutsideKept(host, step, outcome);
@@ -102,7 +102,7 @@ describe.skipIf(!canMakeHost)('a link in a node’s folders changes nothing outs
     ['copy', 'cp', linkAt(`$outside/../disk/synod/${nodeId}/data.part`), DENIED],
     ['upload', 'chmod', linkAt('$state/seed.snapshot.part', '$outside/file'), /not permitted/],
     ['checkDisk', 'dd', 'ln -sf $outside/file $data/.synod-check-*', DONE],
-  ])('if it appears during %s, just before %s', async (step, program, swap, outcome) => {
+  ])('that appears during the step %s, just before %s', async (step, program, swap, outcome) => {
     const host = await systemHost();
     await host.shell('mkdir -m 700 $data/generation-1');
     host.justBefore(program, swap);
@@ -112,7 +112,7 @@ describe.skipIf(!canMakeHost)('a link in a node’s folders changes nothing outs
 });
 
 it.skipIf(!canMakeHost)(
-  'hands over the files of an earlier user, but follows no link (needs root: unshare)',
+  "changing the owner of a node's files follows no symlink or hard link (needs root: unshare)",
   async () => {
     const host = await systemHost();
     await host.shell(`chown -R 64999:64999 $state $outside; ln $outside/file $data/hard; ${linkAt('$data/soft')}`);
@@ -121,7 +121,7 @@ it.skipIf(!canMakeHost)(
   },
 );
 
-describe.skipIf(!canMakeHost)('steps as the node’s user (needs root: unshare)', () => {
+describe.skipIf(!canMakeHost)('steps run as the node’s user (needs root: unshare)', () => {
   const moved = `disk/synod/${nodeId}`;
   const rootSeed = (name: string, mode: number) => `install -m ${mode} seed $state/${name}`;
   const showSeed = 'cd $state; stat -c "%n %U %a" seed*';
@@ -151,7 +151,7 @@ describe.skipIf(!canMakeHost)('steps as the node’s user (needs root: unshare)'
     ['endMove', 'mv $data $data.moved', 'ls $state', ''],
     ['upload', rootSeed('seed.snapshot.part', 600), showSeed, 'seed.snapshot synod 600\n'],
     ['upload', rootSeed('seed.snapshot', 644), showSeed, 'seed.snapshot synod 600\n'],
-  ])('%s works on what an earlier release has created as root (%#)', async (step, prepare, show, shown) => {
+  ])('work on root-owned files of an earlier release: %s (%#)', async (step, prepare, show, shown) => {
     const host = await systemHost();
     const steps = stepsOn(host);
     await steps.fence();
@@ -161,7 +161,7 @@ describe.skipIf(!canMakeHost)('steps as the node’s user (needs root: unshare)'
     expect(await host.shell(show)).toBe(shown);
   });
 
-  it('report no fence on data that the user cannot reach, but remove it', async () => {
+  it('fail to fence data that the user cannot reach, but can remove it', async () => {
     const host = await systemHost();
     await host.shell('chmod 700 lib');
     await expect(stepsOn(host).fence()).rejects.toThrow(DENIED);

@@ -1,4 +1,4 @@
-/** The console's web server against a hostile browser: real HTTP, real WebSockets; the engine behind it is one procedure. */
+/** The console's web server against a hostile browser, over real HTTP and WebSockets, with a minimal fake engine. */
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
@@ -85,7 +85,7 @@ function opens(secret: string | null, headers: Record<string, string>): Promise<
   });
 }
 
-describe('a link', () => {
+describe('a sign-in link', () => {
   it('opens one session, without a cookie', async () => {
     const url = server.newUrl();
     expect(await openSession(url)).toMatchObject({ status: 200, cookies: [] });
@@ -98,7 +98,7 @@ describe('a link', () => {
     expect((await openSession(url)).status).toBe(200);
   });
 
-  it('expires after 15 minutes, while a session lasts', async () => {
+  it('expires after 15 minutes, but the session that it opened does not', async () => {
     const [early, late] = [server.newUrl(), server.newUrl()];
     nowUnixMs += 15 * 60_000 - 1;
     const { body: secret } = await openSession(early);
@@ -107,7 +107,7 @@ describe('a link', () => {
     expect(await openSession(late, { 'synod-session': secret })).toMatchObject({ status: 200, body: secret });
   });
 
-  it('works although a stranger at the same address has exceeded the limit of failures', async () => {
+  it('works even if failed guesses from the same address are rate-limited', async () => {
     nowUnixMs += 60_000;
     const guess = async () => (await openSession(`${server.origin}/?token=${'A'.repeat(43)}`)).status;
     for (let failures = 0; failures < 10; failures++) expect(await guess()).toBe(403);
@@ -117,7 +117,7 @@ describe('a link', () => {
     expect(await guess()).toBe(403);
   });
 
-  it('leaves the session of a browser that already has one', async () => {
+  it('keeps the existing session of a browser that is already signed in', async () => {
     const secret = await logIn();
     expect((await openSession(server.newUrl(), { 'synod-session': secret })).body).toBe(secret);
   });
@@ -129,7 +129,7 @@ describe('a link', () => {
     expect((await openSession(url, { origin: server.origin })).status).toBe(200);
   });
 
-  it('is issued again by a running engine, unless it has no console', async () => {
+  it('is issued again by a running engine, unless that serves no console', async () => {
     const engine = { router: {}, close: async () => {} } as never;
     expect(await addressOfRunningConsole(folder)).toBeNull();
     const silent = await openEngineSocket(engine, folder);
@@ -141,13 +141,13 @@ describe('a link', () => {
   });
 });
 
-describe('the server', () => {
+describe("the console's web server", () => {
   it('opens no session without a token, or with a wrong secret', async () => {
     expect((await openSession(server.origin)).status).toBe(403);
     expect((await openSession(server.origin, { 'synod-session': 'A'.repeat(43) })).status).toBe(403);
   });
 
-  it('gives a bundle only to one of its own sessions', async ({ onTestFinished }) => {
+  it('serves an incident bundle only to its own sessions', async ({ onTestFinished }) => {
     const bundle = Buffer.from('recorded');
     const viewer = await serveConsole({ engine: null, bundle, appDir: folder, port: 0, command: '' });
     onTestFinished(viewer.close);
@@ -156,7 +156,7 @@ describe('the server', () => {
     expect([await read(''), await read(await logIn()), await read(await logIn(viewer))]).toEqual(['', '', 'recorded']);
   });
 
-  it('serves the renderer under a strict policy', async () => {
+  it('serves the page with a strict Content Security Policy', async () => {
     const answer = await get('/');
     expect(answer.status).toBe(200);
     expect(answer.body).toContain('Synod');
@@ -165,7 +165,7 @@ describe('the server', () => {
   });
 
   it.each(['/../secret.txt', '/..%2fsecret.txt', '/%2e%2e/secret.txt', '/a/../../secret.txt', '/%00', '/%E0%A4%A'])(
-    'does not leave its folder for %s',
+    'answers 404 to the path traversal %s',
     async (path) => {
       const answer = await get(path);
       expect(answer.status).toBe(404);
@@ -184,7 +184,7 @@ describe('the server', () => {
   });
 });
 
-describe('what would end the process', () => {
+describe('the web server does not crash', () => {
   /** Sends raw bytes and resets the connection once something came back, or at once. */
   function sendRaw(bytes: string, waitForAnswer: boolean): Promise<void> {
     return new Promise((resolve) => {
@@ -202,7 +202,7 @@ describe('what would end the process', () => {
     `GET ${path} HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n` +
     'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\nSec-WebSocket-Version: 13\r\n\r\n';
 
-  it.each(['//', '/rpc', 'http://', '/%'])('an upgrade of %s, answered or reset', async (path) => {
+  it.each(['//', '/rpc', 'http://', '/%'])('on a WebSocket upgrade of %s, even if it is reset', async (path) => {
     await sendRaw(upgrade(path), true);
     await sendRaw(upgrade(path), false);
     expect((await get('/')).status).toBe(200);
@@ -241,14 +241,14 @@ describe('a client that breaks the WebSocket protocol', () => {
     ['an unmasked frame', Buffer.from([0x81, 0x01, 0x61])],
     ['text that is not UTF-8', Buffer.from([0x81, 0x82, 0, 0, 0, 0, 0xc3, 0x28])],
     ['a message that is too large', tooLarge],
-  ])('loses its connection for %s, and nobody else does', async (_name, bytes) => {
+  ])('is disconnected for %s, and others can still connect', async (_name, bytes) => {
     await sendFrames(bytes);
     expect(await opens(await logIn(), { origin: server.origin })).toBe(true);
   });
 });
 
-describe('the contract over WebSocket', () => {
-  it('opens for the page that we served', async () => {
+describe('the WebSocket to the engine', () => {
+  it('opens for a signed-in page of the same origin', async () => {
     expect(await opens(await logIn(), { origin: server.origin })).toBe(true);
   });
 
@@ -257,13 +257,13 @@ describe('the contract over WebSocket', () => {
     expect(await opens(await logIn(), { host, origin: `http://${host}` })).toBe(true);
   });
 
-  it('stays shut after signing out', async () => {
+  it('is refused after signing out', async () => {
     const secret = await logIn();
     await fetch(`${server.origin}/session`, { method: 'DELETE', headers: { 'synod-session': secret } });
     expect(await opens(secret, { origin: server.origin })).toBe(false);
   });
 
-  it('stays shut for another origin, for none, without the secret, and for another host', async () => {
+  it('is refused for a wrong or missing origin, a missing secret, or another host name', async () => {
     const secret = await logIn();
     const { origin } = server;
     expect(await opens(secret, { origin: 'http://evil.example' })).toBe(false);

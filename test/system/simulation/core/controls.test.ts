@@ -39,10 +39,10 @@ const BEGINS_AT: ReadonlyMap<string, number> = new Map([
 /** These controls break liveness only: the cluster does not recover in time. */
 const ONLY_SLOW: ReadonlySet<string> = new Set(['never tells a follower to stop']);
 
-describe('negative controls', () => {
+describe('the simulator, given a deliberate bug', () => {
   const quick = Object.entries(CONTROLS).filter(([name]) => !RARE.some((rare) => rare === name));
 
-  it('reduces a failing seed to few of its faults, which fail again alike', () => {
+  it('minimises a failing seed to fewer faults that violate the same invariant', () => {
     const control = CONTROLS['forgets its promise at a crash'];
     const seed = firstCaught(control, CONTROL_SEEDS);
     const failed = simulate(seed, { control });

@@ -143,7 +143,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
     expect(await playSimulated(story, setUp)).toEqual(real);
   }
 
-  it('when a node is installed, examined, found by another console, and removed', () => {
+  it('when a node is installed, inspected, found by another console, and removed', () => {
     const program = { localPath: join(server.folder, 'program'), sha256: sha256('a program'), bytes: 9, mode: 0o755 };
     writeFileSync(program.localPath, 'a program');
     return onBoth(async (stage) => {
@@ -210,7 +210,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       });
     }));
 
-  it('when two consoles want the lock and write the record', () =>
+  it('when two consoles compete for the lock and write the record', () =>
     onBoth(async (stage) => {
       const [first, again, second] = [
         lockOf(stage, 'k-1', 'o-1'),
@@ -239,7 +239,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       expect(await first.read()).toMatchObject({ kept: { lock: 'foreign' } });
     }));
 
-  it('when data is fenced, set aside, taken back and deleted', () =>
+  it('when data is fenced, set aside, put back and deleted', () =>
     onBoth(async (stage) => {
       const { run, place } = stage;
       const paths = place.node(nodeId);
@@ -286,7 +286,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
   it.each([
     ['was emptied', {}, ['lost']],
     ['has its data set aside', { 'log/1': 'kept' }, []],
-  ])('when a node that %s gets its configuration from before', (_, aside, incarnations) =>
+  ])('when a node that %s gets its previous configuration back', (_, aside, incarnations) =>
     onBoth(async (stage) => {
       const { run, place } = stage;
       const paths = place.node(nodeId);
@@ -305,7 +305,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
     }),
   );
 
-  it('when data is moved, put back, and moved for good', () =>
+  it('when data is moved, moved back, and moved permanently', () =>
     onBoth(async (stage) => {
       const { run, place, home } = stage;
       const { dataDir, config, stateDir } = place.node(nodeId);

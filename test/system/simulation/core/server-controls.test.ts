@@ -4,7 +4,7 @@ import { SERVER_CONTROLS } from '../../../simulation/server/controls.ts';
 import { simulateServer } from '../../../simulation/server/simulate-server.ts';
 import { outcomesOf } from '../../../simulation/stories.ts';
 
-it.each(Object.entries(SERVER_CONTROLS))('catches a node that %s', async (_, control) => {
+it.each(Object.entries(SERVER_CONTROLS))('the server simulation catches a node that %s', async (_, control) => {
   const outcomes = await outcomesOf((seed) => simulateServer(seed, control), { firstSeed: 1, seeds: 100 });
   expect(outcomes.at(-1)?.violation?.invariant).toBe(control.invariant);
 });

@@ -61,7 +61,7 @@ describe.runIf(canCompare)('known_hosts', () => {
     return ours;
   }
 
-  it('is judged as ssh judges it', async () => {
+  it('gives the same verdict as OpenSSH for known, unknown, changed and revoked keys', async () => {
     const key = readFileSync(join(place.folder, 'host.pub'), 'utf8').split(' ').slice(0, 2).join(' ');
     const ecdsa = readFileSync(join(place.folder, 'host-ecdsa.pub'), 'utf8').split(' ').slice(0, 2).join(' ');
     const { port } = place.target;

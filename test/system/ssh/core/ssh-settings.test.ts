@@ -221,15 +221,15 @@ async function resolved(config: string, host: string): Promise<SshSettings> {
   return await resolveSshSettings(host, {}, world);
 }
 
-describe('ssh_config', () => {
-  it(`is read as ssh -G reads it, over ${SEEDS} seeded configurations`, async ({ skip }) => {
+describe('the ssh_config parser', () => {
+  it(`agrees with ssh -G on ${SEEDS} random configurations`, async ({ skip }) => {
     if (!hasSsh) return skip('skipped: no ssh here to compare with');
     for (let seed = 1; seed <= SEEDS; seed++) expect(await differenceOf(seed)).toBeNull();
     // Configurations that ssh refuses are not compared. Most must not be refused.
     expect(compares).toBeGreaterThan(SEEDS * hosts.length * 0.7);
   }, 600_000);
 
-  it('is compared by something that notices a wrong answer', async ({ skip }) => {
+  it('is compared with ssh -G by a check that detects a wrong result', async ({ skip }) => {
     if (!hasSsh) return skip('skipped: no ssh here to compare with');
     // Negative control: an evaluation in which the last value counts.
     writeFileSync(path, 'Host db1\n User ops\nHost *\n User root\n');
@@ -257,7 +257,7 @@ describe('ssh_config', () => {
     expect(identityFiles?.[1]).toContain(hostname().split('.')[0]);
   });
 
-  it('knows where the agent is', async () => {
+  it('resolves IdentityAgent, including environment variables and tokens', async () => {
     const agentOf = async (value: string) => (await resolved(`IdentityAgent ${value}`, 'x')).identityAgent;
     expect(await agentOf('SSH_AUTH_SOCK')).toBeNull();
     expect(await agentOf('none')).toBe('none');
@@ -266,19 +266,19 @@ describe('ssh_config', () => {
     expect(await agentOf('"~/my agent.sock"')).toBe(`${world.home}/my agent.sock`);
   });
 
-  it('expands a ProxyCommand and leaves the shell its own', async () => {
+  it('expands the tokens of a ProxyCommand, and leaves shell syntax alone', async () => {
     const { proxyCommand } = await resolved('ProxyCommand nc -X "5" %h %p # $HOME %%', 'db1');
     expect(proxyCommand).toBe('nc -X "5" db1 22 # $HOME %');
   });
 
-  it('lets what the operator said win', async () => {
+  it("lets the operator's explicit options override the file", async () => {
     writeFileSync(path, 'User ops\nPort 2200\nProxyJump gate\nHostName other\n');
     const overrides = { user: 'me', port: 22, proxyJump: 'none', hostName: 'fe80::1%eth0' };
     const settings = await resolveSshSettings('db1', overrides, world);
     expect(settings).toMatchObject({ user: 'me', port: 22, proxyJump: [], hostName: 'fe80::1%eth0' });
   });
 
-  it('finds the domain of a short name and reads on with the whole one', async () => {
+  it('canonicalizes a short host name, and matches later blocks against the full one', async () => {
     const config =
       'CanonicalizeHostname yes\nCanonicalDomains a.example b.example\nMatch final host *.b.example\n User ops\n';
     writeFileSync(path, config);
@@ -293,7 +293,7 @@ describe('ssh_config', () => {
     });
   });
 
-  it('reads what a laptop with a later OpenSSH has, and files as people keep them', async () => {
+  it('supports the Match criteria of newer OpenSSH, and wildcards in Include', async () => {
     const here = { ...world, addresses: ['10.1.2.3', 'fe80::1'], sshVersion: async () => 'OpenSSH_10.0p2' };
     const userOf = async (config: string) => {
       writeFileSync(path, `${config}\n User it\nMatch all\n User other\n`);
@@ -317,17 +317,17 @@ describe('ssh_config', () => {
     expect(await resolved(`Include ${folder}/d/[a-c]*`, 'db1')).toMatchObject({ user: 'a1' });
   });
 
-  it('takes a ProxyCommand after a ProxyJump to none, but not where the operator wants to go directly', async () => {
+  it('uses a ProxyCommand after "ProxyJump none", unless the operator asks for a direct connection', async () => {
     const config = 'Host db1\n ProxyJump none\nHost *\n ProxyCommand nc %h %p\n';
     expect(await resolved(config, 'db1')).toMatchObject({ proxyJump: [], proxyCommand: 'nc db1 22' });
     expect(await resolveSshSettings('db1', { proxyJump: 'none' }, world)).toMatchObject({ proxyCommand: null });
   });
 
-  it('takes ConnectTimeout 0 for no limit of its own, not for no time', async () => {
+  it('treats ConnectTimeout 0 as no timeout', async () => {
     expect(await resolved('ConnectTimeout 0', 'db1')).toMatchObject({ connectTimeoutS: null });
   });
 
-  it('names file and line of what is wrong', async () => {
+  it('names the file and line of an error', async () => {
     for (const [line, what] of [
       ['User', 'user has no value'],
       ['User a b', 'user takes one value'],
@@ -341,7 +341,7 @@ describe('ssh_config', () => {
     await expect(resolved(`Include ${path}`, 'db1')).rejects.toThrow('too many nested Includes');
   });
 
-  it('is not stopped by keywords and criteria of a later OpenSSH, and says which blocks it passed over', async () => {
+  it('skips keywords and Match criteria that it does not know, and lists the skipped blocks', async () => {
     const config = 'WarnWeakCrypto no\nMatch host db* !tomorrow x\n User later\nMatch all\n User ops\n';
     expect(await resolved(config, 'db1')).toMatchObject({
       user: 'ops',
@@ -350,7 +350,7 @@ describe('ssh_config', () => {
     expect(await resolved(config, 'web')).toMatchObject({ user: 'ops', unknownCriteria: [] });
   });
 
-  it('runs no command of a block that is decided already', async () => {
+  it('does not run a Match exec command if an earlier criterion has failed', async () => {
     const marker = join(folder, 'ran');
     await resolved(`Match host other exec "touch ${marker}"\n User x\n`, 'db1');
     expect(existsSync(marker)).toBe(false);

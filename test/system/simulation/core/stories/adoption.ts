@@ -46,31 +46,28 @@ async function secondConsole(ann: Desk, stage: Stage): Promise<Desk> {
 }
 
 describe('the record of a cluster', () => {
-  story(
-    'is on each host, signed by its authority, and is not written again when nothing is done',
-    async (ann, stage) => {
-      const { clusterId } = ann;
-      const [record] = recordsOf(ann, stage);
-      expect(record).toMatchObject({
-        sequence: 2,
-        cluster: {
-          clusterId,
-          name: 'main',
-          place: 'home',
-          releaseVersion: (await ann.calls.fleet.get()).engineVersion,
-        },
-        lastOperation: { kind: 'clusterCreate', result: 'succeeded' },
-        members: HOSTS.map((host) => ({ name: `node-${host}`, host: { name: `host-${host}` } })),
-      });
-      expect(recordsOf(ann, stage)).toEqual([record, record, record]);
-      expect(textsOf(ann, stage).join()).not.toMatch(/PRIVATE|clientKey|auth"/);
-      await ann.done(ann.apply());
-      expect(recordsOf(ann, stage)).toEqual([record, record, record]);
-      expect(namesIn(stage, 'locks')).toEqual([[], [], []]);
-    },
-  );
+  story('is on each host, signed by its CA, and not rewritten by an apply that changes nothing', async (ann, stage) => {
+    const { clusterId } = ann;
+    const [record] = recordsOf(ann, stage);
+    expect(record).toMatchObject({
+      sequence: 2,
+      cluster: {
+        clusterId,
+        name: 'main',
+        place: 'home',
+        releaseVersion: (await ann.calls.fleet.get()).engineVersion,
+      },
+      lastOperation: { kind: 'clusterCreate', result: 'succeeded' },
+      members: HOSTS.map((host) => ({ name: `node-${host}`, host: { name: `host-${host}` } })),
+    });
+    expect(recordsOf(ann, stage)).toEqual([record, record, record]);
+    expect(textsOf(ann, stage).join()).not.toMatch(/PRIVATE|clientKey|auth"/);
+    await ann.done(ann.apply());
+    expect(recordsOf(ann, stage)).toEqual([record, record, record]);
+    expect(namesIn(stage, 'locks')).toEqual([[], [], []]);
+  });
 
-  story('that shares its number with another is replaced by the next change', async (ann, stage) => {
+  story('that has the same sequence number as a different one is replaced by the next change', async (ann, stage) => {
     const record = recordsOf(ann, stage)[0]!;
     plant(ann, stage, { ...record, lastOperation: { ...record.lastOperation, title: 'Another' } });
     await ann.calls.fleet.get({ follow: null });
@@ -78,7 +75,7 @@ describe('the record of a cluster', () => {
     expect(new Set(textsOf(ann, stage)).size).toBe(1);
   });
 
-  story('of a superseded generation does not count, although its number is higher', async (ann, stage) => {
+  story('of a superseded generation is ignored, even with a higher sequence number', async (ann, stage) => {
     const record = recordsOf(ann, stage)[0]!;
     stage.empty(1, 2);
     await ann.reopen();
@@ -89,7 +86,7 @@ describe('the record of a cluster', () => {
     expect(recordsOf(ann, stage).map(({ cluster }) => cluster.generation?.number)).toEqual([2, 2, 2]);
   });
 
-  story('is refused if it was tampered with, and named where others are sound', async (ann, stage) => {
+  story('is refused if it was tampered with, and reported if other hosts have a valid one', async (ann, stage) => {
     const [sound = ''] = textsOf(ann, stage);
     const tamper = (from: string, to: string) =>
       stage.host(2).files.write(stage.place.clusterRecord(ann.clusterId), sound.replace(from, to));
@@ -114,7 +111,7 @@ describe('the record of a cluster', () => {
 
 describe('a second console', () => {
   story(
-    'is shown what it would take over, and refuses another authority than the one that was named',
+    'previews an adoption, and refuses a CA that differs from the given fingerprint',
     async ({ clusterId }, stage) => {
       const bob = await stage.newConsole([1, 2], 'b');
       const { authority, members, ...found } = await look(bob);
@@ -139,7 +136,7 @@ describe('a second console', () => {
   );
 
   story(
-    'restarts without the key, says what it cannot do, and gets the key only with its passphrase',
+    'can restart without the CA key but not recover, and imports the key only with its passphrase',
     async (ann, stage) => {
       const { clusterId } = ann;
       const bob = await stage.newConsole(HOSTS, 'b');
@@ -170,7 +167,7 @@ describe('a second console', () => {
     },
   );
 
-  story('upgrades the cluster. The other follows, even where hosts have lost their record', async (ann, stage) => {
+  story('can upgrade the cluster, and both stay in sync even if hosts lose their record', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     await bob.reopen(2);
     await bob.done(bob.apply());
@@ -191,7 +188,7 @@ describe('a second console', () => {
     expect(namesIn(stage, 'locks')).toEqual([[], [], []]);
   });
 
-  story('takes over a new authority only by its name and with its key', async (ann, stage) => {
+  story('trusts a new CA only when given its fingerprint, and can then import its key', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     const old = await look(bob);
     await ann.done(ann.rotate({ authority: true, finish: true }));
@@ -211,14 +208,14 @@ describe('a second console', () => {
 });
 
 describe('the operation lock of a killed console', () => {
-  story('is not held against that console', async (ann, stage) => {
+  story('does not block that same console when it starts again', async (ann, stage) => {
     await ann.killedAt('Restart node', ann.restart());
     expect(namesIn(stage, 'locks').flat()).toHaveLength(3);
     expect(lockOf(await ann.done(ann.restart()))).toBe('on 3 of 3 hosts');
     expect(namesIn(stage, 'locks')).toEqual([[], [], []]);
   });
 
-  story('is taken over once it has expired, and that is said', async (ann, stage) => {
+  story('blocks another console until it expires, and the takeover is reported', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     await ann.reaches('Restart node', ann.restart());
     ann.close();

@@ -47,7 +47,7 @@ const gapsAt = async ({ calls }: Desk) =>
 
 describe('the audit log of a cluster', () => {
   story(
-    'is shown whole when it is full, with a mark where the hosts have dropped unseen entries',
+    'is shown in full at its size limit, with a gap marked where the hosts dropped unseen entries',
     async (ann, stage) => {
       const bob = await adopted(stage);
       const logs = await Promise.all([1, 2, 3].map((host) => logOn(host, ann, stage)));
@@ -60,7 +60,7 @@ describe('the audit log of a cluster', () => {
     },
   );
 
-  story('agrees with the status and a refusal on which team member runs a change', async (ann) => {
+  story('names the same person for a running change as the status and a refusal do', async (ann) => {
     const request = { kind: 'clusterRestart', clusterId: ann.clusterId } as const;
     const person = () => ({ name: 'olga', role: 'operator' }) as const;
     await ann.use((calls) => calls.changes.run({ request }, { context: { person } }));
@@ -77,7 +77,7 @@ describe('the audit log of a cluster', () => {
     expect(await gapsAt(ann)).toMatchObject([{ gap: saying('No host of main has answered') }]);
   });
 
-  story('shows each console the changes of the other, once, and who has stopped a node', async (ann, stage) => {
+  story("shows each console the other's changes once, and who has stopped a node", async (ann, stage) => {
     const bob = await adopted(stage);
     const { clusterId } = ann;
     const { nodeId } = await ann.nodeOn(3);
@@ -91,7 +91,7 @@ describe('the audit log of a cluster', () => {
     expect(await othersAt(ann)).toEqual(['nodeStart succeeded unsigned']);
   });
 
-  story('makes another console leave a stopped node stopped', async (ann, stage) => {
+  story('keeps another console from starting a node that was stopped on purpose', async (ann, stage) => {
     const passphrase = 'a simulated passphrase';
     const { sealed } = await ann.calls.clusters.exportKeys({ clusterId: ann.clusterId, passphrase });
     const bob = await adopted(stage);
@@ -102,7 +102,7 @@ describe('the audit log of a cluster', () => {
     expect(await bob.nodeOn(3)).toMatchObject({ condition: 'stopped' });
   });
 
-  story("keeps a rolling restart out of another console's troubles", async (ann, stage) => {
+  story('lets another console treat the outage of a rolling restart as planned', async (ann, stage) => {
     const bob = await adopted(stage);
     await bob.whole();
     const trend = new ClusterTrend(null);
@@ -149,7 +149,7 @@ describe('the audit log of a cluster', () => {
     expect(log.read()).toContain('missed');
   });
 
-  story('outlives the hosts on which it began, and is removed with each node', async (ann, stage) => {
+  story("is copied to a replacement node's host, and removed with the cluster", async (ann, stage) => {
     const { nodeId } = await ann.nodeOn(1);
     const change = { kind: 'replace', clusterId: ann.clusterId, nodeId, hostId: ann.hostId(4), ...usual } as const;
     await ann.done(ann.changeMembers(change, 'node-1'));
@@ -159,7 +159,7 @@ describe('the audit log of a cluster', () => {
     for (const number of [1, 2, 3, 4]) expect(stage.host(number).files.find(stage.place.roots[0] ?? '')).toEqual([]);
   });
 
-  story('shows no forged or damaged line as signed, and stays within its bound', async (ann, stage) => {
+  story('shows no forged or damaged entry as signed, and stays within its size limit', async (ann, stage) => {
     const log = await logOn(1, ann, stage);
     const real = JSON.parse(log.read().split('\n').at(-1) ?? '') as { signature: object };
     const forged = [

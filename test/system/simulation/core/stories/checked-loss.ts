@@ -1,4 +1,4 @@
-/** The checks of the seeds, applied to a recovery that loses writes. */
+/** Tests the simulator's check for lost writes against a recovery that loses some. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
@@ -50,13 +50,13 @@ async function recoverFromStoppedNode(ann: Desk, stage: Stage, keepsUntilMs?: ()
 }
 
 describe('a recovery from one stopped node', () => {
-  story('loses only the writes that its preview names, which the check accepts', async (ann, stage) => {
+  story("loses only writes after the time in its preview, which the simulator's check accepts", async (ann, stage) => {
     const { reportedMs, lost } = await recoverFromStoppedNode(ann, stage);
     expect(lost[0]?.atMs).toBeGreaterThan(reportedMs ?? Infinity);
     expect(stage.story.violation).toBeNull();
   });
 
-  story('fails the check if the preview dates the loss too late', async (ann, stage) => {
+  story("fails the simulator's check if its preview dates the loss too late", async (ann, stage) => {
     await recoverFromStoppedNode(ann, stage, () => stage.scheduler.nowMs);
     expect(stage.story.violation).toEqual({ invariant: 'acknowledged writes are kept', detail: saying('lacks') });
     stage.story.violation = null;

@@ -33,10 +33,10 @@ async function expectMended(ann: Desk, stage: Stage, { readOn = 1, working = 3 }
   await expectNothingToApply(ann);
 }
 
-describe('a lost disk beside an interrupted change of address', () => {
+describe('a node with a lost disk is replaced despite an interrupted address change', () => {
   for (const host of [1, 2, 3])
     for (const step of ['Plan for the hosts', 'Start stopped nodes'])
-      story(`is mended if host-${host} moved until "${step}"`, async (ann, stage) => {
+      story(`of host-${host} that was killed before "${step}"`, async (ann, stage) => {
         await ann.killedBefore(step, move(ann, host));
         await loseSecond(ann, stage);
         await expectMended(ann, stage, { readOn: host === 1 ? 3 : 1 });
@@ -47,7 +47,7 @@ describe('a lost disk beside an interrupted change of address', () => {
     [2, 'Make it a voter', 2],
     [4, 'Start the new node', 3],
   ] as const)
-    story(`is mended after a replacement on host-${host} was abandoned before "${step}"`, async (ann, stage) => {
+    story(`and a replacement on host-${host} that was abandoned before "${step}"`, async (ann, stage) => {
       await loseSecond(ann, stage);
       await ann.killedBefore('Plan for the hosts', move(ann, 3));
       await ann.done(ann.abandon());
@@ -57,13 +57,13 @@ describe('a lost disk beside an interrupted change of address', () => {
     });
 });
 
-describe('a lost disk is mended', () => {
+describe('following the advice repairs a cluster with a lost disk', () => {
   for (const step of [
     'Trust both authorities: bring',
     'New certificates: bring',
     'Trust the new authority only: bring',
   ])
-    story(`beside a replacement of the CA that was killed before "${step}"`, async (ann, stage) => {
+    story(`during a CA replacement that was killed before "${step}"`, async (ann, stage) => {
       await ann.killedBefore(step, ann.rotate({ authority: true, finish: true }));
       stage.empty(2);
       await ann.reopen();
@@ -72,7 +72,7 @@ describe('a lost disk is mended', () => {
       expect(await stage.admitted(await stage.clientFiles(ann), { serializable: false })).toEqual([true, true]);
     });
 
-  story('beside an interrupted upgrade', async (ann, stage) => {
+  story('during an interrupted upgrade', async (ann, stage) => {
     await stage.put(1, 'k');
     await ann.reopen(2);
     await ann.killedBefore('Start stopped nodes', ann.apply());
@@ -81,7 +81,7 @@ describe('a lost disk is mended', () => {
     await expectMended(ann, stage);
   });
 
-  story('by a recovery if another host has lost its address', async (ann, stage) => {
+  story('by a recovery, if another host has also lost its address', async (ann, stage) => {
     await loseSecond(ann, stage);
     stage.powerOff(3);
     stage.host(3).addresses.shift();

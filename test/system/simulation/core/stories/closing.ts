@@ -19,9 +19,9 @@ const commands: readonly ((desk: Desk) => Promise<unknown>)[] = [
   (desk) => desk.act('nodeStart', 2),
 ];
 
-describe('nothing outlives an engine that closes', () => {
+describe('an engine that closes leaves no background work running', () => {
   for (let seed = 1; seed <= SEEDS; seed++)
-    story(`at the points of seed ${seed}`, async (ann, stage) => {
+    story(`at the random moments of seed ${seed}`, async (ann, stage) => {
       const random = new Random(seed);
       // It follows what the other console changes.
       const bob = await stage.newConsole();

@@ -30,8 +30,8 @@ function hostsOnLater({ hosts, place }: Stage): number {
   return launches.filter((text) => text?.includes('/99.0.0-')).length;
 }
 
-describe('an older console', () => {
-  story('names the downgrade, and applies it only if exactly that was accepted', async (ann, stage) => {
+describe("a console that is older than the cluster's release", () => {
+  story('previews a downgrade, and applies it only if that exact downgrade is accepted', async (ann, stage) => {
     await fallBehind(ann);
     const plan = await ann.plan();
     expect(plan).toMatchObject(named);
@@ -44,7 +44,7 @@ describe('an older console', () => {
     await expectNothingToApply(ann);
   });
 
-  story('asks again for the rest of an interrupted downgrade', async (ann, stage) => {
+  story('needs consent again to resume an interrupted downgrade', async (ann, stage) => {
     await fallBehind(ann);
     await ann.killedBefore('Take the lock', applyAccepting(ann));
     await ann.reopen(EARLIER);
@@ -54,7 +54,7 @@ describe('an older console', () => {
     await ann.done(applyAccepting(ann));
   });
 
-  story('does not install its program under the name of the later release', async (ann) => {
+  story('refuses to add, replace, move or restart nodes, which would downgrade them', async (ann) => {
     await fallBehind(ann);
     const { clusterId } = ann;
     const { nodeId } = await ann.nodeOn(3);
@@ -66,7 +66,7 @@ describe('an older console', () => {
     expect(await ann.failure(ann.restart())).toMatchObject({ kind: 'consoleTooOld' });
   });
 
-  story('keeps the release when it replaces certificates, or stops and starts a node', async (ann, stage) => {
+  story('keeps the newer release when it replaces certificates, or stops and starts a node', async (ann, stage) => {
     await fallBehind(ann);
     await ann.done(ann.rotate());
     await ann.done(ann.act('nodeStop', 1));
@@ -74,7 +74,7 @@ describe('an older console', () => {
     expect(hostsOnLater(stage)).toBe(3);
   });
 
-  story('restores only with the downgrade accepted', async (ann, stage) => {
+  story('restores a backup only if the downgrade is accepted', async (ann, stage) => {
     await fallBehind(ann);
     const { clusterId } = ann;
     const source = { kind: 'backup', path: backupPathOf(stage) } as const;
@@ -85,7 +85,7 @@ describe('an older console', () => {
     expect(hostsOnLater(stage)).toBe(0);
   });
 
-  story('recovers only with the downgrade accepted', async (ann, stage) => {
+  story('recovers the cluster only if the downgrade is accepted', async (ann, stage) => {
     await fallBehind(ann);
     stage.empty(2, 3);
     await ann.reopen(EARLIER);

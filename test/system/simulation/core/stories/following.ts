@@ -1,4 +1,4 @@
-/** A console takes the changes of another from the hosts, without being told to. */
+/** A console picks up another console's changes from the hosts automatically. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -58,8 +58,8 @@ async function replace(desk: Desk, from: number, to: number) {
 const endpointsAt = async ({ calls, clusterId }: Desk) => (await calls.clusters.access({ clusterId })).endpoints;
 const keyFile = ({ stateDir, clusterId }: Desk, name: string) => join(stateDir, 'clusters', clusterId, name);
 
-describe('a console follows', () => {
-  story('receivers, silences and members, whether it was open or closed', async (ann, stage) => {
+describe('a console that shares a cluster with another', () => {
+  story('picks up its alert receivers, silences and members, whether it was open or closed', async (ann, stage) => {
     await alert(ann, receiver('old'));
     const [open, closed] = [await secondConsole(ann, stage), await secondConsole(ann, stage)];
     closed.close();
@@ -77,25 +77,22 @@ describe('a console follows', () => {
     }
   });
 
-  story(
-    'an operation while it runs, after its console was killed, and when another has finished it',
-    async (ann, stage) => {
-      const bob = await secondConsole(ann, stage);
-      await ann.reaches('Catch up', replace(ann, 3, 4));
-      ann.close();
-      const running = await bob.view(({ change }) => change?.state === 'running');
-      expect(running.unfinished).toEqual([]);
-      await sleep(OPERATION_LOCK_TTL_SECONDS * 1000);
-      const { remedies } = await bob.view(({ unfinished }) => unfinished.length > 0);
-      expect(remedies?.[0]).toMatchObject({ kind: 'replaceNode', node: 'node-3', host: 'b-4' });
-      await bob.done(replace(bob, 3, 4));
-      await ann.reopen();
-      expect(await current(ann)).toMatchObject({ unfinished: [], leaving: [] });
-      await expectNothingToApply(ann);
-    },
-  );
+  story('sees its operation while it runs, as unfinished after a kill, and as done afterwards', async (ann, stage) => {
+    const bob = await secondConsole(ann, stage);
+    await ann.reaches('Catch up', replace(ann, 3, 4));
+    ann.close();
+    const running = await bob.view(({ change }) => change?.state === 'running');
+    expect(running.unfinished).toEqual([]);
+    await sleep(OPERATION_LOCK_TTL_SECONDS * 1000);
+    const { remedies } = await bob.view(({ unfinished }) => unfinished.length > 0);
+    expect(remedies?.[0]).toMatchObject({ kind: 'replaceNode', node: 'node-3', host: 'b-4' });
+    await bob.done(replace(bob, 3, 4));
+    await ann.reopen();
+    expect(await current(ann)).toMatchObject({ unfinished: [], leaving: [] });
+    await expectNothingToApply(ann);
+  });
 
-  story('a cluster that has left all the hosts that it knew it on', async (ann, stage) => {
+  story('finds the cluster after all nodes have moved to other hosts', async (ann, stage) => {
     await ann.done(
       ann.changeMembers({ kind: 'remove', clusterId: ann.clusterId, nodeId: (await ann.nodeOn(3)).nodeId }, 'node-3'),
     );
@@ -107,7 +104,7 @@ describe('a console follows', () => {
     expect((await current(bob)).nodes.map(({ hostId }) => hostId)).toEqual([bob.hostId(4), bob.hostId(5)]);
   });
 
-  story('the certificates of a node whose host was away when it took the record', async (ann, stage) => {
+  story("fetches a node's new certificates later if its host was unreachable at first", async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     bob.close();
     await ann.done(ann.rotate());
@@ -119,7 +116,7 @@ describe('a console follows', () => {
     await expectNothingToApply(bob);
   });
 
-  story('the certificates of a joining node while a killed console still has the lock', async (ann, stage) => {
+  story("fetches a joining node's certificates while a killed console still holds the lock", async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     bob.close();
     await ann.reaches('Catch up', replace(ann, 3, 4));
@@ -135,7 +132,7 @@ describe('a console follows', () => {
     expect(readFileSync(keyFile(bob, name), 'utf8')).toBe(readFileSync(keyFile(ann, name), 'utf8'));
   });
 
-  story('the duties that the record names, and not a later revision that one host claims', async (ann, stage) => {
+  story('takes the alert settings that the record names, not a newer revision on one host', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     bob.close();
     await alert(ann, receiver('real'));
@@ -149,7 +146,7 @@ describe('a console follows', () => {
     expect((await current(bob)).alerts?.receivers).toMatchObject([{ name: 'real' }]);
   });
 
-  story('no secret that one host has changed', async (ann, stage) => {
+  story('ignores a webhook secret that was altered on one host', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     bob.close();
     await alert(ann, receiver('real'));
@@ -161,7 +158,7 @@ describe('a console follows', () => {
     expect(readFileSync(keyFile(bob, 'secrets.json'), 'utf8')).toContain('real.example/secret');
   });
 
-  story('a node onto its emptied host, which it reaches at another SSH port', async (_ann, stage) => {
+  story('matches a node to its wiped host, although it reaches that host at another SSH port', async (_ann, stage) => {
     stage.empty(3);
     const bob = await stage.newConsole([1, 2]);
     const { hostId } = await bob.calls.hosts.add({ ...stage.loginOf('host-3'), port: 2222 });
@@ -169,7 +166,7 @@ describe('a console follows', () => {
     expect((await current(bob)).nodes[2]?.hostId).toBe(hostId);
   });
 
-  story('before it judges the removal of a host', async (ann, stage) => {
+  story('syncs the record before it decides whether a host can be removed', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     bob.close();
     await ann.done(replace(ann, 2, 5));
@@ -177,7 +174,7 @@ describe('a console follows', () => {
     await bob.calls.hosts.remove({ hostId: bob.hostId(2), isGone: false, confirmName: null });
   });
 
-  story('as far as a destruction, which leaves no record', async (ann, stage) => {
+  story('reports that the other has destroyed the cluster, and can then remove it', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     bob.close();
     await ann.done(ann.destroy());
@@ -187,7 +184,7 @@ describe('a console follows', () => {
     expect((await bob.calls.fleet.get()).clusters).toEqual([]);
   });
 
-  story('one that knew less than itself when all hosts lost the record', async (ann, stage) => {
+  story('picks up a change by a less up-to-date console after all hosts have lost the record', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     bob.close();
     for (let count = 0; count < 3; count++) await alert(ann, { kind: 'configure', afterMs: 30_000 + count });
@@ -201,7 +198,7 @@ describe('a console follows', () => {
     expect((await current(ann)).settings).toMatchObject({ maxTxnOps: 256 });
   });
 
-  story("another's stop of a node into its plan", async (ann, stage) => {
+  story('warns in its plan that it would start a node that the other has stopped', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     const { nodeId } = await ann.nodeOn(3);
     await ann.done(runChange(ann.calls, { kind: 'nodeStop', clusterId: ann.clusterId, nodeId }, { why: 'disk swap' }));
@@ -210,7 +207,7 @@ describe('a console follows', () => {
     );
   });
 
-  story('from memory if no host answers, and says so', async (ann, stage) => {
+  story('shows its cached state, marked as such, if no host answers', async (ann, stage) => {
     expect(await current(ann)).toMatchObject({ isFromMemory: false });
     stage.powerOff(1, 2, 3);
     await ann.reopen();
@@ -219,7 +216,7 @@ describe('a console follows', () => {
 });
 
 describe('settings that are saved but not applied', () => {
-  story('are kept beside the changes of another console, also by an adoption', async (ann, stage) => {
+  story("are kept when another console's changes are picked up or adopted", async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     await configure(bob, { quotaBytes: 64 * MIB });
     await configure(ann, { maxTxnOps: 256 });
@@ -231,7 +228,7 @@ describe('settings that are saved but not applied', () => {
     expect(unfinished).toEqual([]);
   });
 
-  story('reach no other console, so an abandoned one cannot come back', async (ann, stage) => {
+  story('do not reach other consoles, so an abandoned setting cannot come back', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     await configure(ann, { quotaBytes: 64 * MIB });
     await alert(ann, receiver('one'));
@@ -241,7 +238,7 @@ describe('settings that are saved but not applied', () => {
     expect(await current(ann)).not.toHaveProperty('settings.quotaBytes');
   });
 
-  story('show a conflict until they are applied or abandoned', async (ann, stage) => {
+  story("show a conflict with another console's value until they are applied or abandoned", async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     await configure(bob, { quotaBytes: 64 * MIB });
     await configure(ann, { quotaBytes: 128 * MIB });
@@ -257,8 +254,8 @@ describe('settings that are saved but not applied', () => {
   });
 });
 
-describe('a console stays behind, and changes nothing', () => {
-  story('while the record names a host that it does not know', async (ann, stage) => {
+describe("a console that is behind the cluster's record", () => {
+  story('refuses changes while the record names a host that it does not know', async (ann, stage) => {
     const bob = await secondConsole(ann, stage, [1, 2, 3]);
     await ann.done(replace(ann, 3, 4));
     const behind = await current(bob);
@@ -281,7 +278,7 @@ describe('a console stays behind, and changes nothing', () => {
     expect((await current(bob)).unfinished).toEqual([]);
   });
 
-  story('but encrypts a backup to the keys that the other console has set', async (ann, stage) => {
+  story('still encrypts a backup to the keys that the other console has set', async (ann, stage) => {
     const bob = await secondConsole(ann, stage, [1, 2, 3]);
     await ann.done(replace(ann, 3, 4));
     const { clusterId } = ann;
@@ -294,7 +291,7 @@ describe('a console stays behind, and changes nothing', () => {
     await bob.adopt();
   });
 
-  story('and every call about the cluster says so', async (ann, stage) => {
+  story('says so in the result of every call about the cluster', async (ann, stage) => {
     const bob = await secondConsole(ann, stage, [1, 2, 3, 5]);
     await ann.done(replace(ann, 3, 4));
     const { calls, clusterId } = bob;
@@ -332,7 +329,7 @@ describe('a console stays behind, and changes nothing', () => {
   });
 
   for (const isOpen of [true, false])
-    story(`if the hosts have another cluster of the same name (console open: ${isOpen})`, async (ann, stage) => {
+    story(`reports a different cluster of the same name on the hosts (open: ${isOpen})`, async (ann, stage) => {
       const bob = await secondConsole(ann, stage);
       if (!isOpen) bob.close();
       await ann.done(ann.destroy());
@@ -357,7 +354,7 @@ describe('a console stays behind, and changes nothing', () => {
       await expectNothingToApply(ann);
     });
 
-  story('or says that no host has a record, if another console has destroyed the cluster', async (ann, stage) => {
+  story('reports that no host has a record if another console has destroyed the cluster', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     expect((await current(bob)).hasNoRecord).toBeUndefined();
     bob.close();
@@ -367,7 +364,7 @@ describe('a console stays behind, and changes nothing', () => {
     await bob.done(bob.destroy());
   });
 
-  story('only until that host is added', async (ann, stage) => {
+  story('catches up as soon as the unknown host is added', async (ann, stage) => {
     const bob = await secondConsole(ann, stage, [1, 2, 3]);
     await ann.done(replace(ann, 3, 4));
     await bob.view(({ remedies }) => remedies?.[0]?.kind === 'adoptCluster');
@@ -376,7 +373,7 @@ describe('a console stays behind, and changes nothing', () => {
     await expectNothingToApply(bob);
   });
 
-  story('while the nodes trust a new CA, although the known one has signed the record', async (ann, stage) => {
+  story('does not trust a new CA by itself, although the known CA has signed the record', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     const trusted = readFileSync(keyFile(bob, 'ca.pem'), 'utf8');
     await ann.done(ann.rotate({ authority: true }));
@@ -389,7 +386,7 @@ describe('a console stays behind, and changes nothing', () => {
       expect((await current(desk)).unfinished).toEqual([saying('the new key is not on this computer')]);
   });
 
-  story('and says so while another console holds the lock', async (ann, stage) => {
+  story('says so even while another console holds the lock', async (ann, stage) => {
     const bob = await secondConsole(ann, stage, [1, 2, 3]);
     await ann.reaches('Catch up', replace(ann, 3, 4));
     ann.close();
@@ -399,7 +396,7 @@ describe('a console stays behind, and changes nothing', () => {
     });
   });
 
-  story('if a later release has written the record', async (ann, stage) => {
+  story('refuses a restart and advises an upgrade if a later release has written the record', async (ann, stage) => {
     const path = stage.place.clusterRecord(ann.clusterId);
     const { signature: _, ...record } = JSON.parse(stage.host(1).files.text(path) ?? '') as ClusterRecord & {
       signature: unknown;

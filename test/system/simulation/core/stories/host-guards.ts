@@ -9,8 +9,8 @@ const reboot = (desk: Desk, host: number) =>
   desk.run({ kind: 'hostReboot', hostIds: [desk.hostId(host)], waitMs: 60_000, allowsDegraded: true });
 const NODE = `node-3 of ${CLUSTER}`;
 
-describe('a node that the console does not list', () => {
-  story('keeps its host from maintenance and reboots while its quorum needs it', async (ann, stage) => {
+describe('a node of a cluster that the console has not adopted', () => {
+  story('blocks maintenance and reboots of its host while its quorum needs it', async (ann, stage) => {
     const bob = await stage.newConsole();
     await ann.done(ann.act('nodeStop', 1));
     const { bootId } = stage.host(3);
@@ -24,7 +24,7 @@ describe('a node that the console does not list', () => {
     expect(stage.host(3).bootId).toBe(bootId);
   });
 
-  story('is in maintenance for its own console too', async (ann, stage) => {
+  story('is shown as in maintenance to its own console too', async (ann, stage) => {
     const bob = await stage.newConsole();
     const hostId = bob.hostId(3);
     for (const order of [
@@ -38,7 +38,7 @@ describe('a node that the console does not list', () => {
     await ann.done(enter(ann, 2));
   });
 
-  story('is in maintenance during a reboot, and writes go on', async (ann, stage) => {
+  story('is put in maintenance during a reboot of its host, and writes continue', async (ann, stage) => {
     const bob = await stage.newConsole();
     const { bootId } = stage.host(3);
     await stage.underLoad(async () => {
@@ -49,21 +49,21 @@ describe('a node that the console does not list', () => {
     await ann.done(enter(ann, 2));
   });
 
-  story('that is stopped allows maintenance, but no reboot that could not be verified', async (ann, stage) => {
+  story('allows maintenance if it is stopped, but no reboot, which could not be verified', async (ann, stage) => {
     const bob = await stage.newConsole();
     await ann.done(ann.act('nodeStop', 3));
     expect((await bob.done(enter(bob, 3))).outcome).toContain(`${NODE} is not running`);
     expect(await bob.failure(reboot(bob, 3))).toMatchObject({ kind: 'nodeNotRunning' });
   });
 
-  story('that cannot be asked may be needed', async (ann, stage) => {
+  story('blocks maintenance if its state cannot be queried', async (ann, stage) => {
     const bob = await stage.newConsole();
     stage.host(3).files.remove(stage.place.node((await ann.nodeOn(3)).nodeId).configDir + '/launch.json');
     stage.host(3).files.remove(stage.place.node((await ann.nodeOn(3)).nodeId).versionLinks.release);
     expect(await bob.failure(enter(bob, 3))).toMatchObject({ kind: 'noAnswer', message: saying('It is unknown') });
   });
 
-  story("lets its host be removed only with the host's name", async (_, stage) => {
+  story("lets its host be removed only after the host's name is typed", async (_, stage) => {
     const bob = await stage.newConsole([3, 4]);
     const hostId = bob.hostId(3);
     await expect(bob.calls.hosts.remove({ hostId })).rejects.toThrow(NODE);
@@ -73,23 +73,20 @@ describe('a node that the console does not list', () => {
   });
 });
 
-story(
-  'a node directory without a configuration is named, and blocks maintenance until it is moved',
-  async (ann, stage) => {
-    const { configDir } = stage.place.node('n-aaaaaaaa');
-    stage.host(4).files.write(`${configDir}/config.json`, 'damaged');
-    const failure = await ann.failure(enter(ann, 4));
-    expect(failure).toMatchObject({
-      message: saying('~/.synod/nodes/n-aaaaaaaa'),
-      nextStep: saying('move that directory'),
-    });
-    expect(failure?.remedies).toBeUndefined();
-    stage.host(4).files.remove(configDir);
-    await ann.done(enter(ann, 4));
-  },
-);
+story('a node directory with a damaged configuration blocks maintenance until it is moved away', async (ann, stage) => {
+  const { configDir } = stage.place.node('n-aaaaaaaa');
+  stage.host(4).files.write(`${configDir}/config.json`, 'damaged');
+  const failure = await ann.failure(enter(ann, 4));
+  expect(failure).toMatchObject({
+    message: saying('~/.synod/nodes/n-aaaaaaaa'),
+    nextStep: saying('move that directory'),
+  });
+  expect(failure?.remedies).toBeUndefined();
+  stage.host(4).files.remove(configDir);
+  await ann.done(enter(ann, 4));
+});
 
-story('only a host that has answered is called empty, and a dead host can be removed', async (ann, stage) => {
+story('a host is called empty only if it responds, and a dead host can be removed', async (ann, stage) => {
   const hostId = ann.hostId(4);
   expect((await ann.done(enter(ann, 4))).outcome).toBe('host-4 has no node, so it can be taken down at any time.');
   stage.powerOff(4);

@@ -15,8 +15,8 @@ const refusals = async (ann: Desk, change: MembershipChange) =>
   (await ann.preview({ kind: 'membersChange', change })).refusals;
 const nodesOn = (stage: Stage, host: number) => stage.host(host).files.list(stage.place.nodesDir);
 
-describe('the members of a cluster', () => {
-  story('grow from three to five, and shrink to three again', async (ann, stage) => {
+describe('membership changes', () => {
+  story('grow a cluster from three nodes to five and back, under write load', async (ann, stage) => {
     await stage.underLoad(async () => {
       for (const host of [4, 5]) await ann.done(ann.changeMembers(add(ann, host)));
       const { nodes, quorum } = await ann.view();
@@ -37,7 +37,7 @@ describe('the members of a cluster', () => {
     await expectNothingToApply(ann);
   });
 
-  story('go on where an engine was killed that added one, and one that removed one', async (ann, stage) => {
+  story('resume after the engine is killed while adding or removing a node', async (ann, stage) => {
     await stage.underLoad(async () => {
       await ann.killedAt('Catch up', ann.changeMembers(add(ann, 4)));
       await ann.done(ann.changeMembers(add(ann, 4)));
@@ -55,7 +55,7 @@ describe('the members of a cluster', () => {
     await expectNothingToApply(ann);
   });
 
-  story('replace one whose node is dead, and know what its host still carries', async (ann, stage) => {
+  story('replace a stopped node, but refuse to remove a working one while it is down', async (ann, stage) => {
     await ann.done(ann.act('nodeStop', 2));
     const other = remove(ann, (await ann.nodeOn(1)).nodeId);
     expect((await refusals(ann, other)).join(' ')).toMatch(/1 of 2 voters working.* is not working now/);
@@ -67,7 +67,7 @@ describe('the members of a cluster', () => {
     await expectNothingToApply(ann);
   });
 
-  story('are recovered without the node that was to replace one on its host', async (ann, stage) => {
+  story('leave an unfinished replacement node out of a later recovery', async (ann, stage) => {
     const change = { ...add(ann, 2), kind: 'replace', nodeId: (await ann.nodeOn(2)).nodeId } as const;
     await stage.put(2, 'k');
     await ann.changeMembers(change, 'node-2');
@@ -81,7 +81,7 @@ describe('the members of a cluster', () => {
     expect(await stage.get(2, 'k')).toBe('new');
   });
 
-  story('are applied without starting a node that an interrupted replacement has not taken in', async (ann, stage) => {
+  story('keep an apply from starting a node that an interrupted replacement has not added yet', async (ann, stage) => {
     const change = { ...add(ann, 2), kind: 'replace', nodeId: (await ann.nodeOn(2)).nodeId } as const;
     await ann.killedAt('Configuration', ann.changeMembers(change, 'node-2'));
     // Like a command, it plans before the nodes have reported.
@@ -93,7 +93,7 @@ describe('the members of a cluster', () => {
     expect((await ann.whole()).quorum.voters).toBe(3);
   });
 
-  story('move to another folder and back, and leave nothing there', async (ann, stage) => {
+  story("move a node's data to another directory and back, leaving nothing behind", async (ann, stage) => {
     const move = { kind: 'move', clusterId: ann.clusterId, nodeId: (await ann.nodeOn(1)).nodeId } as const;
     for (const dataFolder of ['/srv', null]) {
       await stage.underLoad(() => ann.done(ann.changeMembers({ ...move, dataFolder })));
@@ -102,7 +102,7 @@ describe('the members of a cluster', () => {
     }
   });
 
-  story('go to another host also where there is only one', async (ann) => {
+  story('move the only node of a cluster to another host', async (ann) => {
     const request = { name: 'solo', hostIds: [ann.hostId(1)], peerPort: 3380, clientPort: 3379 };
     ann.clusterId = (await ann.done(ann.run({ kind: 'clusterCreate', ...request }))).clusterId ?? '';
     const change = { ...add(ann, 2), kind: 'replace', nodeId: (await ann.nodeOn(1)).nodeId } as const;

@@ -40,8 +40,8 @@ async function record(stage: Stage) {
 
 const flipped = (bytes: Buffer) => Buffer.concat([bytes.subarray(0, -1), Buffer.of((bytes.at(-1) ?? 0) ^ 1)]);
 
-describe('a restore to a moment', () => {
-  story('names revision and time, reaches both generations afterwards, and can be undone', async (ann, stage) => {
+describe('a point-in-time restore', () => {
+  story('previews its revision and time, can later target both generations, and can be undone', async (ann, stage) => {
     const { store, replay, restore, revisionOf } = await record(stage);
     const { path, name } = await replay(ann, ago(30_000));
     const { facts } = await ann.preview({
@@ -71,7 +71,7 @@ describe('a restore to a moment', () => {
   });
 
   for (const step of ['Stop node', 'Begin the generation', 'Write and read'])
-    story(`is continued after "${step}" by the same words, later and without the store`, async (ann, stage) => {
+    story(`killed at "${step}" resumes with the same command, later and without the archive`, async (ann, stage) => {
       const { restore, revisionOf } = await record(stage);
       await ann.killedAt(step, restore(ann, ago(30_000)));
       await sleep(20_000);
@@ -89,7 +89,7 @@ describe('a restore to a moment', () => {
     ['Plan again', false],
     [COMMITTED, false],
   ] as const)
-    story(`is continued before "${step}" by the same words at a new console`, async (ann, stage) => {
+    story(`killed before "${step}" resumes with the same command on a new console`, async (ann, stage) => {
       const { restore } = await record(stage);
       const passphrase = 'a simulated passphrase';
       const { sealed } = await ann.calls.clusters.exportKeys({ clusterId: ann.clusterId, passphrase });
@@ -104,7 +104,7 @@ describe('a restore to a moment', () => {
       expect([await stage.get(2, 'k'), (await bob.whole()).generationNumber]).toEqual(['2', 2]);
     });
 
-  story('is continued by the revision that the status names, and not by another', async (ann, stage) => {
+  story('resumes with the revision that the status names, and refuses another', async (ann, stage) => {
     const { restore, revisionOf } = await record(stage);
     await ann.killedAt('Begin the generation', restore(ann, ago(30_000)));
     await expect(restore(ann, toRevision(revisionOf(1)))).rejects.toMatchObject({ data: { kind: 'unfinishedChange' } });
@@ -112,7 +112,7 @@ describe('a restore to a moment', () => {
     expect(await stage.get(2, 'k')).toBe('2');
   });
 
-  story('makes a new cluster at a new console, and continues that although the store has grown', async (_, stage) => {
+  story('into a new cluster resumes at the same revision although the archive has grown', async (_, stage) => {
     const { store, replay } = await record(stage);
     const bob = await stage.newConsole([4, 5]);
     const order = { name: 'late', hostIds: [bob.hostId(4)], peerPort: null, clientPort: null };
@@ -126,7 +126,7 @@ describe('a restore to a moment', () => {
     expect(restored.map((process) => process.valueOf('k'))).toEqual(['4']);
   });
 
-  story('refuses a bad piece with the last good moment, and leaves no file', async (ann, stage) => {
+  story('refuses a missing or damaged segment, and suggests the nearest good revisions', async (ann, stage) => {
     const { store, replay, revisionOf } = await record(stage);
     const [first = '', second = ''] = store.pieces;
     const good = store.read(second);
@@ -183,7 +183,7 @@ describe('a restore to a moment', () => {
     });
   });
 
-  story('begins with an older backup if the newest is damaged, and says so', async (ann, stage) => {
+  story('starts from an older backup if the newest is damaged, and says so', async (ann, stage) => {
     const { store, replay, revisionOf } = await record(stage);
     const [older, newer = ''] = store.backups;
     const intact = await replay(ann, latest);
@@ -196,7 +196,7 @@ describe('a restore to a moment', () => {
     ]);
   });
 
-  story('asks whose moment is meant if the store has several clusters', async (ann, stage) => {
+  story('asks which cluster is meant if the archive has several', async (ann, stage) => {
     const { store, replay, revisionOf } = await record(stage);
     for (const { name, bytes } of [
       ...new RecordedLog('c-other111').backup(1, 'other'),
@@ -219,7 +219,7 @@ describe('a restore to a moment', () => {
 });
 
 describe('a restore rehearsal', () => {
-  story('fails on damaged files and on old data, and never leaves data behind', async (ann, stage) => {
+  story('reports damaged files and an outdated generation, and leaves no data behind', async (ann, stage) => {
     const { store, revisionOf } = await record(stage);
     const rehearse = () => ann.use((calls) => awaitReplayResult(calls.restores.rehearse({ from: store.location })));
     expect(await rehearse()).toMatchObject({ revision: revisionOf(4), segments: 1, problems: [] });
@@ -241,7 +241,7 @@ describe('a restore rehearsal', () => {
     });
   });
 
-  story("is remembered for the cluster's destination until the keys change", async (ann, stage) => {
+  story('has its result stored for the backup destination, until the encryption keys change', async (ann, stage) => {
     const { store, revisionOf } = await record(stage);
     const { clusterId } = ann;
     const path = '/srv/share';

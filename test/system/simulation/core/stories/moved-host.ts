@@ -27,8 +27,8 @@ async function serving(ann: Desk, stage: Stage): Promise<string[]> {
   return files.endpoints.filter((_, at) => answers[at]).map((endpoint) => new URL(endpoint).hostname);
 }
 
-describe('a host with a new name', () => {
-  story('is renamed by the first of two who do it at once, and the record on its hosts says so', async (ann, stage) => {
+describe('renaming a host', () => {
+  story("succeeds for the first of two concurrent requests, and updates the hosts' record", async (ann, stage) => {
     const orders = ['db1', 'db-one'].map((name) => ({ kind: 'hostChange', hostId: ann.hostId(1), name }) as const);
     const previews = await Promise.all(orders.map((order) => ann.preview(order)));
     expect(previews.flatMap(({ refusals }) => refusals)).toEqual([]);
@@ -41,22 +41,19 @@ describe('a host with a new name', () => {
       expect(stage.host(host).files.text(stage.place.clusterRecord(ann.clusterId))).toContain('"name": "db1"');
   });
 
-  story(
-    'is renamed at a console without the key that signs the record, which says that it wrote none',
-    async (_, stage) => {
-      const bob = await stage.newConsole();
-      await bob.adopt();
-      const order = { kind: 'hostChange', hostId: bob.hostId(1), name: 'db1' } as const;
-      const waiting = [expect.stringMatching(/keep their old record of host-1,.* key/)];
-      const preview = await bob.preview(order);
-      expect(preview).toMatchObject({ runs: [saying('log in')], warnings: waiting, refusals: [] });
-      expect(await bob.run(order)).toMatchObject({ host: { name: 'db1' }, operationIds: [], waiting });
-    },
-  );
+  story('on a console without the CA key succeeds, but warns that the record is not updated', async (_, stage) => {
+    const bob = await stage.newConsole();
+    await bob.adopt();
+    const order = { kind: 'hostChange', hostId: bob.hostId(1), name: 'db1' } as const;
+    const waiting = [expect.stringMatching(/keep their old record of host-1,.* key/)];
+    const preview = await bob.preview(order);
+    expect(preview).toMatchObject({ runs: [saying('log in')], warnings: waiting, refusals: [] });
+    expect(await bob.run(order)).toMatchObject({ host: { name: 'db1' }, operationIds: [], waiting });
+  });
 });
 
-describe('a host with a new address', () => {
-  story('says what it means, and changes nothing, before it is asked for', async (ann, stage) => {
+describe("changing a host's address", () => {
+  story('has a preview that lists the steps and changes nothing', async (ann, stage) => {
     const { address } = stage.host(3);
     const preview = await ann.preview(orderOf(ann, 3));
     expect(preview).toMatchObject({
@@ -69,7 +66,7 @@ describe('a host with a new address', () => {
     await expectNothingToApply(ann);
   });
 
-  story('takes its node along while the others serve', async (ann, stage) => {
+  story('moves its node to the new address while the others keep serving', async (ann, stage) => {
     const { steps } = await stage.underLoad(() => ann.done(move(ann, 3)));
     expect(steps.filter(({ step }) => step === 'Catch up')).toHaveLength(3);
     expect(await serving(ann, stage)).toContain(addressOf(3));
@@ -78,7 +75,7 @@ describe('a host with a new address', () => {
     expect(shared).toMatchObject({ behind: null, record: { title: saying('Move host-3') } });
   });
 
-  story('restarts a node whose files an interrupted change has replaced just after its start', async (ann, stage) => {
+  story('lets an apply restart a node whose files were replaced just after it started', async (ann, stage) => {
     const { nodeId } = await ann.nodeOn(3);
     await stage.host(3).services.restart(nodeId);
     await ann.killedAt('Start node', move(ann, 3));
@@ -86,7 +83,7 @@ describe('a host with a new address', () => {
     expect(await serving(ann, stage)).toContain(addressOf(3));
   });
 
-  story('goes on where the engine was killed, and takes a node along that was down', async (ann, stage) => {
+  story('resumes after the engine is killed, and also moves a node that was stopped', async (ann, stage) => {
     await ann.done(ann.act('nodeStop', 2));
     await stage.underLoad(async () => {
       await ann.killedAt('Certificates', move(ann, 2));
@@ -97,7 +94,7 @@ describe('a host with a new address', () => {
     await expectNothingToApply(ann);
   });
 
-  story('waits for the others where all have moved, until most of them answer', async (ann, stage) => {
+  story('waits until a majority is reachable if all hosts have moved', async (ann, stage) => {
     for (const host of [1, 2, 3]) carry(stage, host);
     await ann.reopen();
     expect(await ann.run(orderOf(ann, 1))).toMatchObject({
@@ -114,7 +111,7 @@ describe('a host with a new address', () => {
     await expectNothingToApply(ann);
   });
 
-  story('follows where another host is down, which follows once it is back', async (ann, stage) => {
+  story('works while another host is down, which an apply updates once it is back', async (ann, stage) => {
     stage.powerOff(3);
     await ann.reopen();
     await ann.view(({ quorum, leader }) => quorum.working === 2 && leader !== null);

@@ -10,8 +10,8 @@ import { createStandby, idOf, promote, standbyOf } from '../../../../simulation/
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
 import { CLUSTER, STANDBY } from '../../../../simulation/fleet/world.ts';
 
-describe('a pair', () => {
-  story('whose source was destroyed advises promoting the standby', async (ann) => {
+describe('with a source and its standby', () => {
+  story('the status advises promoting the standby once the source is destroyed', async (ann) => {
     const standbyId = await createStandby(ann, [4]);
     const accepted = [{ kind: 'deletion', subject: CLUSTER }, { kind: 'outage' }] as const;
     await ann.done(ann.run({ kind: 'clusterDestroy', clusterId: ann.clusterId }, ...accepted));
@@ -20,7 +20,7 @@ describe('a pair', () => {
     expect(health.remedies).toContainEqual({ kind: 'promoteStandby', cluster: STANDBY });
   });
 
-  story('does not say that writes stop with the node of a standby', async (ann) => {
+  story("stopping a standby's node is not reported as stopping writes", async (ann) => {
     ann.clusterId = await createStandby(ann, [4]);
     const request = { kind: 'nodeStop', clusterId: ann.clusterId, nodeId: (await ann.nodeOn(4)).nodeId } as const;
     const { warnings } = await ann.preview(request);
@@ -30,13 +30,13 @@ describe('a pair', () => {
     expect([...warnings, outcome].join(' ')).not.toMatch(/writes/i);
   });
 
-  story('restarts the nodes of its frozen side, which stays frozen', async (ann, stage) => {
+  story('a frozen source stays frozen through a rolling restart', async (ann, stage) => {
     await promote(ann, await createStandby(ann, [4]));
     await ann.done(ann.restart());
     expect(await stage.admitted(await stage.clientFiles(ann))).toEqual([false, false, false]);
   });
 
-  story('takes the way back without an accepted outage while its frozen side is stopped', async (ann) => {
+  story('a failback needs no accepted outage while the frozen source is stopped', async (ann) => {
     const [sourceId, successorId] = [ann.clusterId, await createStandby(ann, [4])];
     await promote(ann, successorId);
     for (const host of [1, 2, 3]) {
@@ -50,7 +50,7 @@ describe('a pair', () => {
     expect(await ann.done(ann.run(request, ...risks))).toMatchObject({ outcome: saying(`is a standby of ${STANDBY}`) });
   });
 
-  story('learns revocations during an interrupted way back, and resumes it without a loss', async (ann, stage) => {
+  story('an interrupted failback picks up later revocations, and resumes without loss', async (ann, stage) => {
     const [sourceId, successorId] = [ann.clusterId, await createStandby(ann, [4])];
     await promote(ann, successorId);
     await ann.view(({ health }) => health.headline.includes('Serves no clients'));
@@ -67,7 +67,7 @@ describe('a pair', () => {
     expect(await ann.done(ann.run(wayBack))).toMatchObject({ outcome: saying(`is a standby of ${STANDBY}`) });
   });
 
-  story('has its returned source frozen by a console, if the successor cannot reach it', async (ann, stage) => {
+  story('a console freezes a returning source if the promoted standby cannot reach it', async (ann, stage) => {
     const [sourceId, successorId] = [ann.clusterId, await createStandby(ann, [4])];
     stage.powerOff(1, 2, 3);
     stage.cutSites();
@@ -86,7 +86,7 @@ describe('a pair', () => {
     expect(await stage.admitted(await stage.clientFiles(ann))).toEqual([false, false, false]);
   });
 
-  story('takes a revocation that it has missed from its former source, once that returns', async (ann, stage) => {
+  story('a promoted standby gets a missed revocation once its former source returns', async (ann, stage) => {
     const clusterId = await createStandby(ann, [4]);
     const [bob, files] = [await stage.newConsole([4]), await stage.clientFiles(ann)];
     await bob.adopt(null, 4);
@@ -106,7 +106,7 @@ describe('a pair', () => {
   });
 
   story(
-    'finishes an interrupted copy of the service before a promotion, while its source is lost',
+    'a promotion first finishes an interrupted copy of a revocation, even if the source is lost',
     async (ann, stage) => {
       const [clusterId, files] = [await createStandby(ann, [4]), await stage.clientFiles(ann)];
       stage.cutSites();
@@ -119,7 +119,7 @@ describe('a pair', () => {
     },
   );
 
-  story('reports on both sides that a detached source accepts writes, until a restart', async (ann, stage) => {
+  story('both sides warn that a detached source accepts writes, until a restart freezes it', async (ann, stage) => {
     const [sourceId, successorId] = [ann.clusterId, await createStandby(ann, [4])];
     stage.powerOff(1, 2, 3);
     await promote(ann, successorId, { kind: 'loss' });
@@ -138,7 +138,7 @@ describe('a pair', () => {
   });
 
   story(
-    'needs an accepted outage to destroy a detached successor, at a console without its source',
+    'destroying a detached successor needs an accepted outage, even on a console without the source',
     async (ann, stage) => {
       const clusterId = await createStandby(ann, [4]);
       await promote(ann, clusterId);
@@ -154,7 +154,7 @@ describe('a pair', () => {
     },
   );
 
-  story('stays closed if another console has just changed its source', async (ann, stage) => {
+  story("a promotion is refused if another console has just changed the source's CA", async (ann, stage) => {
     const clusterId = await createStandby(ann, [4]);
     const bob = await stage.newConsole([4]);
     await bob.adopt(null, 4);
@@ -173,7 +173,7 @@ describe('a pair', () => {
     await bob.done(bob.run(request, ...yes(STANDBY), { kind: 'lockout' }));
   });
 
-  story('that a restore makes needs an accepted loss, unless it can freeze the original', async (ann, stage) => {
+  story('a restore under the same name needs an accepted loss unless it can freeze the source', async (ann, stage) => {
     const [clusterId, path, passphrase] = [ann.clusterId, join(stage.folder, 'backup'), 'a long passphrase'];
     await ann.done(ann.calls.backups.take({ clusterId, path, force: false, why: null }));
     const successorId = await createStandby(ann, [4]);
@@ -202,7 +202,7 @@ describe('a pair', () => {
     expect(await stage.admitted(files)).toEqual([false, false, false]);
   });
 
-  story('reports two successors of one source, until one follows the other', async (ann, stage) => {
+  story("two promoted standbys are reported until one becomes the other's standby", async (ann, stage) => {
     const [secondId, thirdId] = [await createStandby(ann, [4]), await createStandby(ann, [5], 'third')];
     const bob = await stage.newConsole([5]);
     await bob.adopt(null, 5);
@@ -221,7 +221,7 @@ describe('a pair', () => {
     await ann.whole();
   });
 
-  story('does not call a recovered standby serving', async (ann, stage) => {
+  story('a recovered standby is reported as still a standby, not as serving', async (ann, stage) => {
     await ann.done(ann.run({ ...standbyOf(ann, [3, 4, 5]), peerPort: 3380, clientPort: 3379 }));
     ann.clusterId = await idOf(ann, STANDBY);
     stage.powerOff(4, 5);
@@ -233,7 +233,7 @@ describe('a pair', () => {
     expect(outcome).toContain(`${STANDBY} is still a standby`);
   });
 
-  story('refuses a confirmed recovery that loses writes which the standby has', async (ann, stage) => {
+  story('a recovery of the source needs an accepted loss if the standby has later writes', async (ann, stage) => {
     await createStandby(ann, [4]);
     stage.powerOff(1);
     await stage.put(2, 'without the survivor');
@@ -247,7 +247,7 @@ describe('a pair', () => {
     await ann.done(ann.recover({ acceptLoss: true }));
   });
 
-  story('recovers a source whose survivor has all that the standby has, without a loss', async (ann, stage) => {
+  story("a recovery of the source is lossless if its survivor has all the standby's writes", async (ann, stage) => {
     await createStandby(ann, [4]);
     await stage.put(1, 'everywhere');
     await sleep(2000);
@@ -256,7 +256,7 @@ describe('a pair', () => {
     await ann.done(ann.recover());
   });
 
-  story('copies nothing from a source whose recovery is unfinished', async (ann, stage) => {
+  story("creating a standby is refused while the source's recovery is unfinished", async (ann, stage) => {
     stage.powerOff(2, 3);
     await ann.reopen();
     await ann.killedAt('Verify', ann.recover());
@@ -267,7 +267,7 @@ describe('a pair', () => {
     await createStandby(ann, [4]);
   });
 
-  story('needs an accepted loss to replace a successor that has not frozen its former source', async (ann, stage) => {
+  story('replacing a successor that has not frozen its former source needs an accepted loss', async (ann, stage) => {
     const successorId = await createStandby(ann, [4]);
     stage.powerOff(1, 2, 3);
     await promote(ann, successorId, { kind: 'loss' });

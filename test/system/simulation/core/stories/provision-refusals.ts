@@ -1,4 +1,4 @@
-/** A new cluster on the two spare hosts meets files that it did not expect. */
+/** Creating a cluster on the two spare hosts, which have unexpected files. */
 import { describe, expect } from 'vitest';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
@@ -20,13 +20,13 @@ async function destroy(ann: Desk, stage: Stage): Promise<void> {
   for (const { files, home } of [stage.host(4), stage.host(5)]) expect(files.list(home)).toEqual([]);
 }
 
-describe('a new cluster', () => {
-  story('may have data folders for more hosts than it uses', async (ann) => {
+describe('creating a cluster', () => {
+  story('accepts a data directory for a host that it does not use', async (ann) => {
     const dataFolders = { [ann.hostId(5)]: '/srv' };
     expect((await ann.preview({ ...requestFor(ann, [4]), dataFolders })).refusals).toEqual([]);
   });
 
-  story('changes no host if one has changed since the plan, and a second run recovers', async (ann, stage) => {
+  story('changes no host if one has changed since the plan, and succeeds on a second run', async (ann, stage) => {
     const [four, five] = [stage.host(4), stage.host(5)];
     const { hash } = await ann.preview(requestFor(ann, [4, 5]));
     five.files.makeFolder(`${five.home}/.synod`);
@@ -51,7 +51,7 @@ describe('a new cluster', () => {
     await destroy(ann, stage);
   });
 
-  story("does not touch another cluster's data in its node's place", async (ann, stage) => {
+  story("does not overwrite another cluster's data in a node's directory", async (ann, stage) => {
     ann.clusterId = (await ann.done(ann.run(requestFor(ann, [4])))).clusterId ?? '';
     const { nodeId } = await ann.nodeOn(4);
     const [{ files }, { config }] = [stage.host(4), stage.place.node(nodeId)];

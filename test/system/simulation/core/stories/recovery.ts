@@ -27,8 +27,8 @@ story('after a recovery, a node action does not wait for the lost hosts', async 
   expect(Date.now() - askedAtUnixMs).toBeLessThan(2500);
 });
 
-describe('a majority that returns', () => {
-  story('stays after a destruction that has deleted nothing', async (ann, stage) => {
+describe('when unreachable hosts return', () => {
+  story('after a destroy that deleted nothing, it can be abandoned without losing a write', async (ann, stage) => {
     stage.refuseSsh([1, 2, 3]);
     await ann.reopen();
     await ann.failure(ann.destroy());
@@ -41,7 +41,7 @@ describe('a majority that returns', () => {
     expect(await stage.get(2, 'after the destruction')).toBe('new');
   });
 
-  story('for a moment after the disks were read loses no write', async (ann, stage) => {
+  story('briefly during a recovery, a write that they accept is kept', async (ann, stage) => {
     await loseMajority(ann, stage);
     const begun = ann.recover();
     await ann.reaches('Connect', begun);
@@ -53,7 +53,7 @@ describe('a majority that returns', () => {
     expect(await stage.get(1, 'meanwhile')).toBe('new');
   });
 
-  story('ends a recovery that has read the disks, and the survivor starts again', async (ann, stage) => {
+  story('after a recovery has read the disks, it is refused and the survivor starts again', async (ann, stage) => {
     await loseMajority(ann, stage);
     const recovery = ann.recover();
     await ann.reaches('Read the disks again', recovery);
@@ -71,7 +71,7 @@ describe('a majority that returns', () => {
     await ann.whole();
   });
 
-  story('takes back a recovery that has set the data aside, before the survivor starts', async (ann, stage) => {
+  story('after a recovery has set the data aside, it is rolled back', async (ann, stage) => {
     await loseMajority(ann, stage);
     const recovery = ann.recover();
     await ann.reaches('Runtime', recovery);
@@ -86,9 +86,9 @@ describe('a majority that returns', () => {
   });
 });
 
-describe('a recovered node that is lost too', () => {
+describe('when a recovered node is lost too, the next recovery', () => {
   story(
-    'is followed by a former member only if that loss is accepted. What an interrupted recovery has read is kept',
+    'uses a former member only if the loss is accepted, and keeps what an interrupted one has read',
     async (ann, stage) => {
       const preview = async () => {
         const { losesAll, account } = await ann.previewRecovery();
@@ -141,7 +141,7 @@ describe('a recovered node that is lost too', () => {
     stage.powerOff(1);
   }
 
-  story('does not cost the last write that a returned follower has accepted', async (ann, stage) => {
+  story('keeps the last write that a returned follower has accepted', async (ann, stage) => {
     await interruptWithoutLastWrite(ann, stage);
     stage.powerOn(2);
     await ann.reopen();
@@ -151,7 +151,7 @@ describe('a recovered node that is lost too', () => {
     expect(await stage.get(2, 'last')).toBe('new');
   });
 
-  story('does not cost recovered writes if the node of an earlier interrupted recovery returns', async (ann, stage) => {
+  story('keeps the recovered writes if the node of an earlier interrupted recovery returns', async (ann, stage) => {
     await interruptWithoutLastWrite(ann, stage);
     stage.powerOn(2);
     await ann.reopen();
@@ -164,7 +164,7 @@ describe('a recovered node that is lost too', () => {
   });
 });
 
-describe('an interrupted recovery on emptied hosts', () => {
+describe('an interrupted recovery onto wiped hosts', () => {
   async function interrupt(ann: Desk, stage: Stage, step: string): Promise<void> {
     await stage.put(3, 'k');
     stage.empty(1, 2);
@@ -172,7 +172,7 @@ describe('an interrupted recovery on emptied hosts', () => {
     await (step === COMMITTED ? ann.killedBefore(step, ann.recover()) : ann.killedAt(step, ann.recover()));
   }
 
-  story('begins anew, although they have no files yet', async (ann, stage) => {
+  story('starts again, although those hosts have no files yet', async (ann, stage) => {
     await interrupt(ann, stage, 'Begin the generation');
     await ann.done(ann.recover());
     expect((await ann.whole()).generationNumber).toBe(3);
@@ -183,7 +183,7 @@ describe('an interrupted recovery on emptied hosts', () => {
     ['empty', 'replaceNode'],
     ['powerOff', 'applyPlan'],
   ] as const)
-    story(`is finished without a node that is lost after the commit: ${loss}`, async (ann, stage) => {
+    story(`finishes without a node that is lost after the commit (by ${loss})`, async (ann, stage) => {
       await interrupt(ann, stage, COMMITTED);
       stage[loss](1);
       await ann.reopen();
@@ -194,7 +194,7 @@ describe('an interrupted recovery on emptied hosts', () => {
       expect(await stage.get(2, 'k')).toBe('new');
     });
 
-  story('is abandoned together with the attempt that it has replaced', async (ann, stage) => {
+  story('is abandoned together with the earlier attempt that it has replaced', async (ann, stage) => {
     await interrupt(ann, stage, 'Verify');
     await ann.killedAt('Verify', ann.recover());
     await ann.done(ann.abandon());
@@ -217,7 +217,7 @@ describe('an interrupted recovery on emptied hosts', () => {
     expect(await stage.get(1, 'k')).toBe('new');
   });
 
-  story('begins anew with its own writes if most of them are emptied again', async (ann, stage) => {
+  story('starts again with its own writes if most of the hosts are wiped again', async (ann, stage) => {
     await interrupt(ann, stage, COMMITTED);
     await stage.put(3, 'k', 'later');
     stage.empty(1, 2);
@@ -227,7 +227,7 @@ describe('an interrupted recovery on emptied hosts', () => {
   });
 });
 
-story('a recovery reads a host whose connection died in an outage that is over', async (ann, stage) => {
+story('a recovery reconnects to a host whose SSH connection died in a past network outage', async (ann, stage) => {
   await loseMajority(ann, stage);
   stage.host(1).unplug();
   stage.host(1).plugIn();
@@ -235,7 +235,7 @@ story('a recovery reads a host whose connection died in an outage that is over',
   expect(nodes.map(({ disk }) => disk)).toEqual(['read', 'away', 'away']);
 });
 
-story('a creation that has installed nothing is not recovered', async (ann) => {
+story('a recovery is refused for a cluster whose creation has installed nothing', async (ann) => {
   await ann.done(ann.destroy());
   const hostIds = [1, 2, 3].map((host) => ann.hostId(host));
   await ann.killedAt(

@@ -58,7 +58,7 @@ async function expectRefused(ann: Desk, stage: Stage, host: number, words: strin
   return failure;
 }
 
-describe('an apply installs a node around its data', () => {
+describe('an apply reinstalls a node and keeps its data', () => {
   for (const hosts of [[2], [1, 2, 3]]) {
     story(`on host ${hosts.join()}, as the status advises`, async (ann, stage) => {
       await stage.put(1, 'k');
@@ -111,7 +111,7 @@ describe('an apply on a reinstalled host refuses', () => {
     await expectKept(ann, stage, 2);
   });
 
-  story('a quorum of old copies while the disk that knows better cannot be read', async (ann, stage) => {
+  story('a quorum of old copies while the most recent disk cannot be read', async (ann, stage) => {
     const old = { 1: copyOf(stage, 1), 2: copyOf(stage, 2) };
     await stage.put(1, 'k');
     await reinstall(ann, stage, [1, 2], old);
@@ -139,7 +139,7 @@ describe('an apply on a reinstalled host refuses', () => {
     [[2], 'replaceNode', 1],
     [[2, 3], 'recoverCluster', 2],
   ] as const)
-    story(`an older copy on host ${hosts.join()}`, async (ann, stage) => {
+    story(`an older copy of the data on host ${hosts.join()}`, async (ann, stage) => {
       const older = { 2: copyOf(stage, 2), 3: copyOf(stage, 3) };
       await stage.put(1, 'k');
       // A simulated node writes down what it knows of its peers when it stops.
@@ -151,8 +151,8 @@ describe('an apply on a reinstalled host refuses', () => {
     });
 });
 
-describe('a recovery reads the data on a reinstalled host', () => {
-  story('which its preview identifies without changing the host', async (ann, stage) => {
+describe('a recovery with reinstalled hosts', () => {
+  story('identifies their data in its preview without changing them, and keeps it', async (ann, stage) => {
     await stage.put(1, 'k');
     await reinstall(ann, stage, [1]);
     stage.powerOff(2, 3);
@@ -168,7 +168,7 @@ describe('a recovery reads the data on a reinstalled host', () => {
     expect(await stage.get(1, 'k')).toBe('new');
   });
 
-  story('after it has recommended an apply, and sets the data aside under its own number', async (ann, stage) => {
+  story('first recommends an apply, and sets the data aside under its own generation number', async (ann, stage) => {
     await beginSecondGeneration(ann, stage);
     await stage.put(1, 'k');
     await reinstall(ann, stage, [1, 2, 3]);
@@ -178,7 +178,7 @@ describe('a recovery reads the data on a reinstalled host', () => {
     expect(stage.host(1).files.exists(`${dataDirOn(stage, 1)}/generation-2/superblock`)).toBe(true);
   });
 
-  story('if too few nodes are installed to replace one that has lost its data', async (ann, stage) => {
+  story('is advised, and keeps the data, if too few nodes are installed to replace a wiped one', async (ann, stage) => {
     await stage.put(1, 'k');
     await reinstall(ann, stage, [1, 2, 3], { 3: new Map() });
     expect(await ann.plan()).toMatchObject({ remedies: [{ kind: 'recoverCluster' }] });
@@ -186,7 +186,7 @@ describe('a recovery reads the data on a reinstalled host', () => {
     await expectKept(ann, stage, 2);
   });
 
-  story("but not another node's", async (ann, stage) => {
+  story("does not use a disk that holds another node's data", async (ann, stage) => {
     await reinstall(ann, stage, [1, 2, 3], { 2: copyOf(stage, 1) });
     expect((await ann.previewRecovery()).nodes[1]).toMatchObject({
       survives: false,
@@ -194,7 +194,7 @@ describe('a recovery reads the data on a reinstalled host', () => {
     });
   });
 
-  story('and needs consent to the loss if that is of an earlier generation', async (ann, stage) => {
+  story('needs an accepted loss if their data is of an earlier generation', async (ann, stage) => {
     const earlier = { 1: copyOf(stage, 1), 2: copyOf(stage, 2), 3: copyOf(stage, 3) };
     await beginSecondGeneration(ann, stage);
     await reinstall(ann, stage, [1, 2, 3], earlier);

@@ -36,7 +36,7 @@ async function expectLeftToExpire(stage: Stage, lease: bigint) {
 }
 
 describe('a restore in place', () => {
-  story('is not continued over its own writes after most hosts were emptied', async (ann, stage) => {
+  story('refuses to resume over its own later writes after most hosts were wiped', async (ann, stage) => {
     const { backup } = await backUp(ann, stage);
     await ann.killedBefore(COMMITTED, ann.restore(backup));
     await stage.put(3, 'k', 'later');
@@ -50,7 +50,7 @@ describe('a restore in place', () => {
     await expectServed(stage, 'later', { at: [3] });
   });
 
-  story('is not continued on emptied hosts while the only disk with its writes is away', async (ann, stage) => {
+  story('refuses to resume on wiped hosts while the only disk with its writes is unreachable', async (ann, stage) => {
     const { backup } = await backUp(ann, stage);
     await ann.killedBefore(COMMITTED, ann.restore(backup));
     await stage.put(3, 'k', 'later');
@@ -68,7 +68,7 @@ describe('a restore in place', () => {
     await expectServed(stage, 'later', { at: [3] });
   });
 
-  story('is continued without one emptied host, whose node can then be replaced', async (ann, stage) => {
+  story('resumes without one wiped host, whose node can then be replaced', async (ann, stage) => {
     const { backup } = await backUp(ann, stage);
     await ann.killedBefore(COMMITTED, ann.restore(backup));
     await stage.put(3, 'k', 'later');
@@ -97,7 +97,7 @@ describe('a restore in place', () => {
     await expectServed(stage, 'later');
   });
 
-  story('is continued on hosts that were emptied before it began', async (ann, stage) => {
+  story('resumes on hosts that were wiped before it began', async (ann, stage) => {
     const { backup } = await backUp(ann, stage);
     stage.empty(1, 2, 3);
     await ann.reopen();
@@ -113,7 +113,7 @@ describe('a restore in place', () => {
     expect(warnings).toEqual([saying('node-2 was stopped on purpose')]);
   });
 
-  story('can be undone from the one disk that is left, after a recovery has finished it', async (ann, stage) => {
+  story('can be undone from the one remaining disk, after a recovery has finished it', async (ann, stage) => {
     const { clusterId } = ann;
     await ann.killedAt('Begin the generation', ann.restore((await backUp(ann, stage)).backup));
     stage.empty(1, 2);
@@ -128,7 +128,7 @@ describe('a restore in place', () => {
     await expectServed(stage, 'new');
   });
 
-  story('lets no node start on the data that it has superseded, and refuses other commands', async (ann, stage) => {
+  story('that is interrupted lets no node start on superseded data, and blocks other changes', async (ann, stage) => {
     const { backup, lease } = await backUp(ann, stage);
     const { nodeId } = await ann.nodeOn(1);
     await ann.killedAt('Begin the generation', ann.restore(backup));
@@ -152,7 +152,7 @@ describe('a restore in place', () => {
     expect(await stage.renews(1, lease)).toBe(true);
   });
 
-  story('refuses a backup, which would lack the writes that an abandonment brings back', async (ann, stage) => {
+  story('that is interrupted blocks backups until it is abandoned', async (ann, stage) => {
     await ann.killedAt('Verify', ann.restore((await backUp(ann, stage)).backup));
     const request = { clusterId: ann.clusterId, path: join(stage.folder, 'later.backup'), force: false, why: null };
     expect(await ann.failure(ann.calls.backups.take(request))).toMatchObject({
@@ -187,7 +187,7 @@ describe('a restore in place', () => {
     await expectServed(stage, 'later');
   });
 
-  story('goes back once, also when that is killed and run again', async (ann, stage) => {
+  story('is rolled back only once, even if the rollback is killed and run again', async (ann, stage) => {
     const { backup, lease } = await backUp(ann, stage);
     await ann.done(ann.restore(backup));
     const later = await stage.put(1, 'later');
@@ -199,7 +199,7 @@ describe('a restore in place', () => {
     await expectLeftToExpire(stage, lease);
   });
 
-  story('goes on without a host that is away, whose node follows with the next apply', async (ann, stage) => {
+  story('completes without an unreachable host, whose node is restored by the next apply', async (ann, stage) => {
     const { backup, seen } = await backUp(ann, stage);
     stage.powerOff(3);
     await ann.reopen();
@@ -214,29 +214,26 @@ describe('a restore in place', () => {
     expect(await stage.get(3, 'since')).toBe('new');
   });
 
-  story(
-    'keeps leases through a recovery that loses nothing, and does not revive those from before the restore',
-    async (ann, stage) => {
-      const { backup, lease } = await backUp(ann, stage);
-      await ann.done(ann.restore(backup));
-      const since = await stage.client(1).grantLease(3600);
-      // The nodes end as at a loss of power, and nothing starts them.
-      for (const host of [1, 2, 3]) stage.host(host).services.powerOff();
-      await ann.reopen();
-      expect(await ann.previewRecovery()).toMatchObject({
-        account: { isComplete: true },
-        nodes: [1, 2, 3].map(() => ({ survives: true })),
-      });
-      await ann.done(ann.recover());
-      await expectServed(stage, 'old');
-      expect(await stage.renews(1, since)).toBe(true);
-      await expectLeftToExpire(stage, lease);
-    },
-  );
+  story('keeps later leases through a lossless recovery, and does not revive earlier ones', async (ann, stage) => {
+    const { backup, lease } = await backUp(ann, stage);
+    await ann.done(ann.restore(backup));
+    const since = await stage.client(1).grantLease(3600);
+    // The nodes end as at a loss of power, and nothing starts them.
+    for (const host of [1, 2, 3]) stage.host(host).services.powerOff();
+    await ann.reopen();
+    expect(await ann.previewRecovery()).toMatchObject({
+      account: { isComplete: true },
+      nodes: [1, 2, 3].map(() => ({ survives: true })),
+    });
+    await ann.done(ann.recover());
+    await expectServed(stage, 'old');
+    expect(await stage.renews(1, since)).toBe(true);
+    await expectLeftToExpire(stage, lease);
+  });
 });
 
 describe('a restore as a new cluster', () => {
-  story('is continued by the same command, and then without the file', async (ann, stage) => {
+  story('resumes after kills with the same command, or by an apply without the backup file', async (ann, stage) => {
     const { path } = (await backUp(ann, stage)).backup;
     const hostIds = [1, 2, 3].map((host) => ann.hostId(host));
     const order = {

@@ -1,4 +1,4 @@
-/** A recovery is interrupted, and former members return with writes that its seed lacks. */
+/** A recovery is interrupted, and former members return with writes that its seed snapshot lacks. */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -72,7 +72,7 @@ async function expectBoth(stage: Stage, host: number): Promise<void> {
   expect([await stage.get(host, 'early'), await stage.get(host, 'late')]).toEqual(['new', 'new']);
 }
 
-story('a recovery drops the writes behind a lost record only if that loss is accepted', async (ann, stage) => {
+story('a recovery drops the writes after a damaged log record only if that loss is accepted', async (ann, stage) => {
   const boot = await bootWithDamage(ann, stage, 1);
   for (const key of ['early', 'late', 'later']) await stage.put(1, key);
   stage.powerOff(1, 2, 3);
@@ -100,7 +100,7 @@ async function keepOnlyInMemory(ann: Desk, stage: Stage): Promise<void> {
   await ann.reopen();
 }
 
-story("a recovery prefers a node's memory to a deposed leader's longer log", async (ann, stage) => {
+story("a recovery prefers a running node's in-memory state to a deposed leader's longer log", async (ann, stage) => {
   await keepOnlyInMemory(ann, stage);
   expect((await ann.previewRecovery()).risks).toContainEqual(
     expect.objectContaining({ kind: 'loss', subject: 'memory', isPossible: true }),
@@ -117,7 +117,7 @@ async function keepOnlyOnOneDisk(ann: Desk, stage: Stage): Promise<void> {
   await ann.reopen();
 }
 
-describe('a second console finds on the hosts what an interrupted recovery has read', () => {
+describe('a second console resumes an interrupted recovery with the data staged on the hosts', () => {
   async function loseConsoleAndHost(ann: Desk, bob: Desk, stage: Stage): Promise<void> {
     ann.close();
     stage.powerOff(2);
@@ -127,7 +127,7 @@ describe('a second console finds on the hosts what an interrupted recovery has r
 
   const sources = [
     ["a node's memory", keepOnlyInMemory, 'Read the disks again'],
-    ['a disk that is lost since', keepOnlyOnOneDisk, 'Plan again'],
+    ['a disk that was lost afterwards', keepOnlyOnOneDisk, 'Plan again'],
   ] as const;
   for (const [source, prepare, step] of sources) {
     for (const isAbandoned of [false, true])
@@ -154,7 +154,7 @@ describe('a second console finds on the hosts what an interrupted recovery has r
     });
   }
 
-  story("from the first console's seed, if that was the only copy", async (ann, stage) => {
+  story("from the first console's seed snapshot, if that was the only copy", async (ann, stage) => {
     const bob = await consoleWithKeys(ann, stage);
     await stage.put(1, 'early');
     await ann.whole();
@@ -173,7 +173,7 @@ describe('a second console finds on the hosts what an interrupted recovery has r
   });
 });
 
-story('a recovery uses the inputs that an older console has kept, and deletes them', async (ann, stage) => {
+story('a recovery uses and then deletes inputs that an older release kept on the console', async (ann, stage) => {
   const onHost = stagedInputsFolder(stage.place.node((await ann.nodeOn(1)).nodeId).stateDir);
   const onConsole = join(ann.stateDir, 'clusters', ann.clusterId, CONSOLE_INPUTS_FOLDER);
   await keepOnlyOnOneDisk(ann, stage);
@@ -193,7 +193,7 @@ story('a recovery uses the inputs that an older console has kept, and deletes th
   expect(existsSync(onConsole)).toBe(false);
 });
 
-story('a recovery stages only what a host lacks, and only once', async (ann, stage) => {
+story('a recovery copies to a host only the data that it lacks, and only once', async (ann, stage) => {
   await keepOnlyOnOneDisk(ann, stage);
   for (const _ of [1, 2]) {
     await ann.killedBefore('Plan again', ann.recover());
@@ -201,7 +201,7 @@ story('a recovery stages only what a host lacks, and only once', async (ann, sta
   }
 });
 
-story('a recovery requires consent if an attempt may have committed out of its sight', async (ann, stage) => {
+story('a recovery needs an accepted loss if an unreachable earlier attempt may have committed', async (ann, stage) => {
   await leaveBehind(ann, stage);
   await ann.killedAt('Start node', ann.recover());
   stage.powerOff(1);
@@ -210,7 +210,7 @@ story('a recovery requires consent if an attempt may have committed out of its s
   expect(await ann.failure(ann.recover())).toMatchObject({ kind: 'lossNotAccepted', message: saying('node-1') });
 });
 
-story('what a recovery has staged is kept until the cluster serves', async (ann, stage) => {
+story('the data that a recovery has staged on a host is kept until the cluster serves again', async (ann, stage) => {
   await keepOnlyOnOneDisk(ann, stage);
   await ann.killedAt('Verify', ann.recover());
   await sleep(20_000);
@@ -253,7 +253,7 @@ describe('after the node of an interrupted recovery is lost, the next recovery',
     await expectBoth(stage, 2);
   });
 
-  story('keeps the seed and names the later writes behind a gap in a returned log', async (ann, stage) => {
+  story('keeps the seed snapshot, and reports the writes after a gap in a returned log as lost', async (ann, stage) => {
     const boot = await bootWithDamage(ann, stage, 2);
     await leaveBehind(ann, stage);
     await ann.killedAt('Start node', ann.recover());
@@ -265,7 +265,7 @@ describe('after the node of an interrupted recovery is lost, the next recovery',
     expect(await stage.get(2, 'early')).toBe('new');
   });
 
-  story('requires the loss to be accepted at a second console, which has no seed', async (ann, stage) => {
+  story('needs an accepted loss on a second console, which has no seed snapshot', async (ann, stage) => {
     const boot = await bootWithDamage(ann, stage, 2);
     const bob = await consoleWithKeys(ann, stage);
     await leaveBehind(ann, stage);
@@ -280,7 +280,7 @@ describe('after the node of an interrupted recovery is lost, the next recovery',
   });
 });
 
-story('a former member that returns with writes takes part in the next attempt', async (ann, stage) => {
+story('a repeated recovery includes the writes of a former member that has returned', async (ann, stage) => {
   await addNodes(ann, [4, 5]);
   await stage.put(1, 'early');
   await ann.whole();
@@ -311,7 +311,7 @@ describe('the nodes of an interrupted recovery refuse writes', () => {
     await ann.killedAt('Verify', ann.recover());
   }
 
-  story('until it is continued, as the status says', async (ann, stage) => {
+  story('until the recovery is resumed, as the status advises', async (ann, stage) => {
     await interrupt(ann, stage);
     await ann.reopen();
     const { change } = await ann.view(({ health }) => health.headline.startsWith('Puts are refused'));
@@ -322,7 +322,7 @@ describe('the nodes of an interrupted recovery refuse writes', () => {
     expect(await stage.get(1, 'early')).toBe('new');
   });
 
-  story('although they never hear the majority that has returned', async (ann, stage) => {
+  story('even if they never hear from the majority that has returned', async (ann, stage) => {
     await interrupt(ann, stage);
     stage.powerOff(1);
     stage.powerOn(2, 3);
@@ -371,14 +371,14 @@ describe('a majority returns during an interrupted recovery, writes, and is lost
     await ann.done(ann.abandon());
   }
 
-  story('its writes are kept if it returns', async (ann, stage) => {
+  story('its writes are kept if the recovery is abandoned and it returns again', async (ann, stage) => {
     await abandonAsAdvised(ann, stage);
     stage.powerOn(2, 3);
     await stage.put(1, 'afterwards');
     await expectBoth(stage, 1);
   });
 
-  story('a new recovery serves without it', async (ann, stage) => {
+  story('a new recovery restores service without it', async (ann, stage) => {
     await abandonAsAdvised(ann, stage);
     await ann.done(ann.recover());
     await stage.put(1, 'afterwards');
@@ -403,7 +403,7 @@ describe('a majority returns during an interrupted recovery, writes, and is lost
     await ann.reopen();
   }
 
-  story('a recovered node that has not heard it refuses writes too', async (ann, stage) => {
+  story('a recovered node that has not heard from it refuses writes too', async (ann, stage) => {
     await holdBackTwo(ann, stage);
     await expect(stage.client(2).put('superseding', 'new')).rejects.toMatchObject({ kind: 'unavailable' });
     await ann.view(({ unfinished }) => unfinished.some((text) => text.includes('former members have returned')));
@@ -413,7 +413,7 @@ describe('a majority returns during an interrupted recovery, writes, and is lost
     await expectBoth(stage, 2);
   });
 
-  story('a new recovery serves if a recovered node is lost too', async (ann, stage) => {
+  story('a new recovery restores service even if a recovered node is lost too', async (ann, stage) => {
     await holdBackTwo(ann, stage);
     stage.powerOff(2);
     await ann.reopen();

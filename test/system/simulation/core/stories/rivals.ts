@@ -75,7 +75,7 @@ async function expectOnlyOn(host: number, desks: readonly Desk[], stage: Stage):
   expect(await stage.get(host, `on ${host}`)).toBe('new');
 }
 
-describe("every console follows the generation that has committed, and stops another console's attempts", () => {
+describe('all consoles switch to the recovery that has committed, and stop rival attempts', () => {
   for (const [name, last] of Object.entries({ recorded: recover, 'reported only by its node': dieAfterCommit }))
     story(`if the commit is ${name}`, async (ann, stage) => {
       const bob = await split(ann, stage, { ann: [interrupt, interrupt], bob: [last] });
@@ -85,7 +85,7 @@ describe("every console follows the generation that has committed, and stops ano
       });
     });
 
-  story('whose node can take part in a later recovery', async (ann, stage) => {
+  story('and the node of a stopped attempt can take part in a later recovery', async (ann, stage) => {
     const bob = await split(ann, stage, { ann: [interrupt, interrupt], bob: [recover] });
     await expectOnlyOn(2, [ann, bob], stage);
     stage.powerOff(2);
@@ -96,7 +96,7 @@ describe("every console follows the generation that has committed, and stops ano
   });
 });
 
-describe('of two clusters that have both served, one command keeps', () => {
+describe('of two rival recovered clusters that have both accepted writes, one command keeps', () => {
   for (const [name, host, first] of [
     ["this console's", 1, []],
     ["this console's, although the other has a later generation", 1, [interrupt]],
@@ -120,9 +120,9 @@ describe('of two clusters that have both served, one command keeps', () => {
     });
 });
 
-describe('keeping one of two clusters', () => {
+describe('keeping one of two rival recovered clusters', () => {
   story(
-    'needs consent to leave nodes of the other running, and reports them until they are saved',
+    "needs consent if the other's nodes are unreachable, and warns until their writes are saved",
     async (ann, stage) => {
       await split(ann, stage, { ann: [recover], bob: [recover, grow] });
       stage.refuseSsh([4, 5]);
@@ -141,7 +141,7 @@ describe('keeping one of two clusters', () => {
     },
   );
 
-  story('can end without nodes that are gone for good', async (ann, stage) => {
+  story('can be completed without nodes that are permanently lost', async (ann, stage) => {
     await split(ann, stage, { ann: [recover], bob: [recover, grow] });
     stage.powerOff(4, 5);
     await ann.done(keepWithLoss(ann));
@@ -161,7 +161,7 @@ describe('keeping one of two clusters', () => {
     await ann.done(replaceSecond(ann));
   });
 
-  story('protects a node that returns later, and that a console then stops', async (ann, stage) => {
+  story('protects the unsaved writes of a node that returns later, and stops it', async (ann, stage) => {
     const bob = await split(ann, stage, { ann: [recover], bob: [recover] });
     stage.powerOff(2);
     await bob.done(bob.run(keepRequest(bob, 1), { kind: 'loss' }));
@@ -182,7 +182,7 @@ describe('keeping one of two clusters', () => {
     await expect(replaceSecond(ann)).rejects.toMatchObject(refusedAs('lossNotAccepted', 'node-2'));
   });
 
-  story('never gives up the only cluster that has served', async (ann, stage) => {
+  story('never discards the only cluster that has accepted writes', async (ann, stage) => {
     const bob = await split(ann, stage, { ann: [interrupt], bob: [recover] });
     stage.powerOn(3);
     await bob.reopen();
@@ -190,7 +190,7 @@ describe('keeping one of two clusters', () => {
       expect((await bob.preview(keepRequest(bob, host))).refusals).toHaveLength(1);
   });
 
-  story("leaves the console with its own cluster if the other's hosts cannot be locked", async (ann, stage) => {
+  story("changes nothing if the other's hosts cannot be locked", async (ann, stage) => {
     const bob = await split(ann, stage, { ann: [recover], bob: [recover, grow] });
     const isOwn = async () => expect((await ann.view()).nodes.map(({ name }) => name)).toEqual(['node-1']);
     stage.refuseSsh([4, 5]);
@@ -207,7 +207,7 @@ describe('keeping one of two clusters', () => {
     await isOwn();
   });
 
-  story('takes the newest record of the chosen one, and the revocations of both', async (ann, stage) => {
+  story('takes the newest record of the chosen one, and the certificate revocations of both', async (ann, stage) => {
     const withoutHost4: Work = async (desk) => {
       stage.refuseSsh([4]);
       await desk.reopen();
@@ -222,7 +222,7 @@ describe('keeping one of two clusters', () => {
     await ann.done(ann.apply());
   });
 
-  story('does not make a console trust a new CA', async (ann, stage) => {
+  story('is refused if the chosen one has a CA that this console does not know', async (ann, stage) => {
     const beginRotation: Work = (desk) => desk.done(desk.rotate({ authority: true }));
     await split(ann, stage, { ann: [recover], bob: [recover, beginRotation] });
     await expect(keep(ann, 2)).rejects.toMatchObject(refusedAs('refused', 'which this console does not know'));
@@ -249,7 +249,7 @@ describe('keeping one of two clusters', () => {
     });
 });
 
-story('one host cannot revive an abandoned attempt', async (ann, stage) => {
+story("one host that replays an abandoned recovery's record cannot make a console switch to it", async (ann, stage) => {
   const [{ files }, path] = [stage.host(1), stage.place.clusterRecord(ann.clusterId)];
   const onHost = () => stage.nodes.running().find(({ machine }) => machine === stage.host(1)) ?? expect.unreachable();
   stage.powerOff(2, 3);

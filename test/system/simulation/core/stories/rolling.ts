@@ -7,8 +7,8 @@ import { expectNothingToApply, story } from '../../../../simulation/fleet/storie
 const turnsOf = ({ steps }: Operation) =>
   steps.filter(({ step, endedAtUnixMs }) => step === 'Catch up' && endedAtUnixMs !== null);
 
-describe('changing a cluster that serves', () => {
-  story('lists in the audit what an action has asked of a host, but not its looks', async (ann) => {
+describe('changing a running cluster', () => {
+  story('audits the commands that changed a host, but not those that only read', async (ann) => {
     const { nodeId } = await ann.nodeOn(2);
     await ann.done(ann.act('nodeStop', 2));
     await ann.done(ann.act('nodeStart', 2));
@@ -17,7 +17,7 @@ describe('changing a cluster that serves', () => {
     ]);
   });
 
-  story('stops between two nodes when asked, and restarts the others the next time', (ann, stage) =>
+  story('stops a rolling restart between two nodes on request, and restarts the rest next time', (ann, stage) =>
     stage.underLoad(async () => {
       const { operations } = ann.calls;
       const { operationId } = await ann.restart();
@@ -36,7 +36,7 @@ describe('changing a cluster that serves', () => {
   );
 
   story(
-    'stops only one of two nodes that were each shown as one to spare, and moves none by an old preview',
+    'stops only one of two nodes that were each previewed as safe to stop, and refuses a stale move',
     (ann, stage) =>
       stage.underLoad(async () => {
         const { clusterId, nodes } = await ann.view();
@@ -65,7 +65,7 @@ describe('changing a cluster that serves', () => {
       }),
   );
 
-  story('plans a change of the timeouts as diffs, and applies it one node after the other', async (ann, stage) => {
+  story('previews new timeouts as diffs, and applies them one node at a time', async (ann, stage) => {
     await ann.calls.clusters.configure({ clusterId: ann.clusterId, heartbeatMs: 300, electionTimeoutMs: 1200 });
     const { changes, hosts, hash } = await ann.plan();
     expect(changes).toBeGreaterThan(0);
@@ -74,7 +74,7 @@ describe('changing a cluster that serves', () => {
     await expectNothingToApply(ann);
   });
 
-  story('goes over to another release node by node, when that is what is at hand', async (ann, stage) => {
+  story('upgrades one node at a time when the console has a newer release', async (ann, stage) => {
     const before = stage.nodes.running();
     await ann.reopen(2);
     const { steps } = await stage.underLoad(() => ann.done(ann.apply()));

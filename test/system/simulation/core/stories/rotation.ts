@@ -26,7 +26,7 @@ async function loseConsole(lost: Desk, stage: Stage) {
 }
 
 describe('replacing certificates', () => {
-  story('does not cut off a working node whose host does not answer', async (ann, stage) => {
+  story('does not cut off a working node whose host is unreachable over SSH', async (ann, stage) => {
     await withSshTo3(ann, stage, false);
     expect((await ann.failure(ann.rotate(WITHOUT_PAUSE)))?.message).toContain('node-3 is working with the other nodes');
     await withSshTo3(ann, stage, true);
@@ -38,57 +38,48 @@ describe('replacing certificates', () => {
     expect(await stage.admitted(await stage.clientFiles(ann))).toEqual(ALL);
   });
 
-  story(
-    'gives up a new authority that a host holds up, and the clients go on with their old files',
-    async (ann, stage) => {
-      const old = await stage.clientFiles(ann);
-      await withSshTo3(ann, stage, false);
-      const failure = await ann.failure(ann.rotate(WITHOUT_PAUSE));
-      expect(failure?.message).toMatch(
-        /node-3 is working with the other nodes.*stopped at the stage "New certificates"/s,
-      );
-      const moved = await stage.clientFiles(ann);
-      await ann.done(ann.run({ kind: 'abandon', clusterId: ann.clusterId }, { kind: 'lockout' }));
-      await withSshTo3(ann, stage, true);
-      await ann.done(ann.apply());
-      expect(await admissions(stage, old, await stage.clientFiles(ann), moved)).toEqual([ALL, ALL, NONE]);
-      expect((await ann.view()).unfinished).toEqual([]);
-    },
-  );
+  story('can abandon a new CA that an unreachable host delays, and old clients keep working', async (ann, stage) => {
+    const old = await stage.clientFiles(ann);
+    await withSshTo3(ann, stage, false);
+    const failure = await ann.failure(ann.rotate(WITHOUT_PAUSE));
+    expect(failure?.message).toMatch(
+      /node-3 is working with the other nodes.*stopped at the stage "New certificates"/s,
+    );
+    const moved = await stage.clientFiles(ann);
+    await ann.done(ann.run({ kind: 'abandon', clusterId: ann.clusterId }, { kind: 'lockout' }));
+    await withSshTo3(ann, stage, true);
+    await ann.done(ann.apply());
+    expect(await admissions(stage, old, await stage.clientFiles(ann), moved)).toEqual([ALL, ALL, NONE]);
+    expect((await ann.view()).unfinished).toEqual([]);
+  });
 
-  story(
-    'keeps a pause through a renewal and a repeated order, and ends it only when asked to finish',
-    async (ann, stage) => {
-      const old = await stage.clientFiles(ann);
-      for (const order of [NEW_CA, {}, NEW_CA]) {
-        await stage.underLoad(() => ann.done(ann.rotate(order)));
-        expect(await admissions(stage, old, await stage.clientFiles(ann))).toEqual([ALL, ALL]);
-      }
-      await stage.underLoad(() => ann.done(ann.rotate({ finish: true })));
-      expect(await admissions(stage, old, await stage.clientFiles(ann))).toEqual([NONE, ALL]);
-    },
-  );
+  story('trusts both CAs through a renewal and a repeated command, until it is asked to finish', async (ann, stage) => {
+    const old = await stage.clientFiles(ann);
+    for (const order of [NEW_CA, {}, NEW_CA]) {
+      await stage.underLoad(() => ann.done(ann.rotate(order)));
+      expect(await admissions(stage, old, await stage.clientFiles(ann))).toEqual([ALL, ALL]);
+    }
+    await stage.underLoad(() => ann.done(ann.rotate({ finish: true })));
+    expect(await admissions(stage, old, await stage.clientFiles(ann))).toEqual([NONE, ALL]);
+  });
 
-  story(
-    'brings clients back before a new authority pauses, and during the pause without ending it',
-    async (ann, stage) => {
-      const files = await stage.clientFiles(ann);
-      await stage.expire(ann);
-      await ann.done(ann.rotate(NEW_CA));
-      expect([await stage.admitted(files), (await ann.view()).keys?.replacement]).toEqual([ALL, 'paused']);
-      await stage.expire(ann);
-      expect((await ann.view()).health.remedies).toContainEqual({ kind: 'rotateCertificates', cluster: 'main' });
-      await ann.done(ann.rotate());
-      expect(await admissions(stage, files, await stage.clientFiles(ann))).toEqual([ALL, ALL]);
-      await ann.done(ann.rotate({ finish: true }));
-      expect(await stage.admitted(await stage.clientFiles(ann))).toEqual(ALL);
-      expect((await ann.view()).keys?.replacement).toBeNull();
-    },
-  );
+  story('renews expired certificates before and during a CA replacement, without finishing it', async (ann, stage) => {
+    const files = await stage.clientFiles(ann);
+    await stage.expire(ann);
+    await ann.done(ann.rotate(NEW_CA));
+    expect([await stage.admitted(files), (await ann.view()).keys?.replacement]).toEqual([ALL, 'paused']);
+    await stage.expire(ann);
+    expect((await ann.view()).health.remedies).toContainEqual({ kind: 'rotateCertificates', cluster: 'main' });
+    await ann.done(ann.rotate());
+    expect(await admissions(stage, files, await stage.clientFiles(ann))).toEqual([ALL, ALL]);
+    await ann.done(ann.rotate({ finish: true }));
+    expect(await stage.admitted(await stage.clientFiles(ann))).toEqual(ALL);
+    expect((await ann.view()).keys?.replacement).toBeNull();
+  });
 });
 
 describe('a cluster whose console is lost', () => {
-  story('is adopted while it trusts two authorities, and refuses their clients only at the end', async (ann, stage) => {
+  story('is adopted while it trusts two CAs, and refuses their clients only at --finish', async (ann, stage) => {
     const { clusterId } = ann;
     const old = await stage.clientFiles(ann);
     await stage.put(1, 'a');
@@ -113,7 +104,7 @@ describe('a cluster whose console is lost', () => {
     expect(await eve.plan()).toMatchObject({ changes: 0, warnings: [] });
   });
 
-  story('advises the new files only when a majority accepts them', async (ann, stage) => {
+  story('advises distributing new client files only when a majority accepts them', async (ann, stage) => {
     const { next: bob } = await loseConsole(ann, stage);
     stage.powerOff(2, 3);
     await bob.view(({ quorum }) => quorum.working === 1);
@@ -126,7 +117,7 @@ describe('a cluster whose console is lost', () => {
     expect(await stage.admitted(await stage.clientFiles(bob))).toEqual(ALL);
   });
 
-  story('keeps the clients that have moved in the pause, if the next console has the old key', async (ann, stage) => {
+  story('keeps clients of a half-installed CA working if the next console has only the old key', async (ann, stage) => {
     const { sealed } = await ann.calls.clusters.exportKeys({ clusterId: ann.clusterId, passphrase });
     await ann.done(ann.rotate(NEW_CA));
     const moved = await stage.clientFiles(ann);

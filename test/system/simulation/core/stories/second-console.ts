@@ -46,7 +46,7 @@ async function expectKept(bob: Desk, stage: Stage): Promise<void> {
   expect(await stage.get(1, 'k')).toBe('new');
 }
 
-describe('a second console keeps the data', () => {
+describe('a recovery on a second console keeps the data', () => {
   for (const step of ['Read the disks again', 'Install the files', START])
     story(`of a recovery that was killed before "${step}"`, async (ann, stage) => {
       const bob = await secondConsole(ann, stage);
@@ -79,7 +79,7 @@ describe('a second console keeps the data', () => {
     expect(await stage.get(1, 'k')).toBe('new');
   });
 
-  story('that the first has moved to another directory', async (ann, stage) => {
+  story('that the first console has moved to another directory', async (ann, stage) => {
     const bob = await secondConsole(ann, stage);
     const { nodeId } = await ann.nodeOn(1);
     await ann.done(ann.changeMembers({ kind: 'move', clusterId: ann.clusterId, nodeId, dataFolder: '/srv' }));
@@ -105,7 +105,7 @@ describe('a second console keeps the data', () => {
       expect(await stage.get(1, 'k')).toBe('new');
     });
 
-    story(`of generation ${generation} if no record tells that it was set aside`, async (ann, stage) => {
+    story(`of generation ${generation} if no record says that it was set aside`, async (ann, stage) => {
       if (generation > 1) await ann.done(ann.restore(await backUp(ann, stage)));
       const bob = await secondConsole(ann, stage);
       await interruptRecovery(ann, stage, START);

@@ -20,20 +20,20 @@ async function restore(ann: Desk, stage: Stage) {
   return ann.restore({ kind: 'backup', path });
 }
 
-describe('nodes that load for minutes', () => {
-  story('are waited for by a restore', async (ann, stage) => {
+describe('when nodes take minutes to load their data', () => {
+  story('a restore waits for them, and succeeds', async (ann, stage) => {
     await ann.done(restore(ann, stage));
     expect(await stage.get(3, 'k')).toBe('old');
   });
 
-  story('fail it if their progress is not seen, and no firewall is blamed', async (ann, stage) => {
+  story('a restore that sees no progress fails, without blaming a firewall', async (ann, stage) => {
     onTestFinished(swapProperty(NodeProgressMonitor.prototype, 'hasProgressed', () => false));
     const failure = await ann.failure(restore(ann, stage));
     expect(failure).toMatchObject({ kind: 'noQuorum', message: saying('node-1 is loading a snapshot') });
     expect(failure?.nextStep).not.toContain('firewall');
   });
 
-  story('are waited for by an upgrade that is continued while one of them loads', async (ann, stage) => {
+  story('a resumed upgrade waits for the node that is still loading', async (ann, stage) => {
     const before = stage.nodes.running();
     const upgrade = () => ann.apply();
     slowDown(stage);

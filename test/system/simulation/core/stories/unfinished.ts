@@ -14,8 +14,8 @@ async function replacement(ann: Desk, from: number, to: number) {
 const configure = ({ calls, clusterId }: Desk, settings: SettingsChange) =>
   calls.clusters.configure({ clusterId, heartbeatMs: 500, electionTimeoutMs: 1500, settings });
 
-describe('what is unfinished', () => {
-  story('is continued as the replacement that it was, without the steps that are done', async (ann) => {
+describe('unfinished changes', () => {
+  story('an interrupted replacement resumes without repeating its completed steps', async (ann) => {
     const change = await replacement(ann, 2, 4);
     await ann.killedAt('Catch up', ann.changeMembers(change, 'node-2'));
     expect((await ann.view()).change?.remedies).toMatchObject([
@@ -27,7 +27,7 @@ describe('what is unfinished', () => {
     expect((await ann.whole()).quorum.voters).toBe(3);
   });
 
-  story('does not preview the installation of a learner that has not started', async (ann) => {
+  story("a resumed replacement's preview starts the installed learner without reinstalling it", async (ann) => {
     const change = await replacement(ann, 2, 4);
     await ann.killedAt('Take in as a learner', ann.changeMembers(change, 'node-2'));
     await ann.view(({ nodes }) => nodes.some(({ name, service }) => name === 'node-4' && service?.state === 'stopped'));
@@ -38,7 +38,7 @@ describe('what is unfinished', () => {
     await ann.whole();
   });
 
-  story('includes a rolling restart that was killed, which goes on with the other nodes', async (ann, stage) => {
+  story('a killed rolling restart resumes with the remaining nodes', async (ann, stage) => {
     const pids = () => stage.nodes.running().map(({ pid }) => pid);
     const before = pids();
     await ann.killedAt('Catch up', ann.restart());
@@ -53,7 +53,7 @@ describe('what is unfinished', () => {
     await ann.whole();
   });
 
-  story('does not advise a rolling restart that new settings would refuse', async (ann) => {
+  story('the status advises an apply instead of resuming a restart if settings have changed', async (ann) => {
     await ann.killedAt('Catch up', ann.restart());
     await configure(ann, { maxTxnOps: 300 });
     const { change } = await ann.view(({ quorum }) => quorum.working === 3);
@@ -62,7 +62,7 @@ describe('what is unfinished', () => {
     expect((await ann.whole()).unfinished).toEqual([]);
   });
 
-  story('is not a destruction that still runs', async (ann) => {
+  story('a destroy that is still running is not reported as unfinished', async (ann) => {
     const { clusterId } = ann;
     const begun = ann.destroy();
     await ann.view(({ lifecycle }) => lifecycle === 'destroying');
@@ -71,7 +71,7 @@ describe('what is unfinished', () => {
     await ann.done(begun);
   });
 
-  story('forgets a rolling restart that is abandoned, or was refused', async (ann) => {
+  story('a rolling restart that was abandoned or refused is not reported as unfinished', async (ann) => {
     await ann.killedAt('Catch up', ann.restart());
     expect((await ann.done(ann.abandon())).outcome).toContain('are abandoned');
     await ann.whole();
@@ -82,7 +82,7 @@ describe('what is unfinished', () => {
     expect((await ann.view()).unfinished).toEqual([]);
   });
 
-  story('says how far an apply came, and not to continue it once it is abandoned', async (ann) => {
+  story("the status names an interrupted apply's last step, and advises a new one if abandoned", async (ann) => {
     await configure(ann, { maxTxnOps: 300 });
     await ann.killedAt('Catch up', ann.apply());
     expect((await ann.view()).unfinished).toEqual([saying('last completed step was “Install the files”')]);
@@ -94,7 +94,7 @@ describe('what is unfinished', () => {
     await ann.whole();
   });
 
-  story('is among the refusals of the previews of other changes', async (ann, stage) => {
+  story('an interrupted restore is listed as a refusal in the previews of other changes', async (ann, stage) => {
     const { clusterId, calls } = ann;
     const source = { kind: 'backup', path: join(stage.folder, 'backup') } as const;
     await ann.done(calls.backups.take({ clusterId, path: source.path, force: true, why: null }));
@@ -110,7 +110,7 @@ describe('what is unfinished', () => {
     await expect(ann.apply()).rejects.toMatchObject({ data: { kind: 'unfinishedChange' } });
   });
 
-  story('is audited as cancelled if it is a destruction that was stopped', async (ann) => {
+  story('a destroy that was stopped is audited as cancelled', async (ann) => {
     const begun = ann.destroy();
     await ann.reaches('Connect', begun);
     expect(await ann.calls.operations.stop(await begun)).toMatchObject({ failure: { kind: 'incomplete' } });
@@ -118,7 +118,7 @@ describe('what is unfinished', () => {
     await ann.done(ann.destroy());
   });
 
-  story('has not failed after a stop, and is mended as advised after a host was emptied', async (ann, stage) => {
+  story('a stopped apply is not marked as failed, and can be completed after a host is wiped', async (ann, stage) => {
     await configure(ann, { maxTxnOps: 300 });
     const begun = ann.apply();
     await ann.reaches('Catch up', begun);
@@ -133,7 +133,7 @@ describe('what is unfinished', () => {
     await ann.whole();
   });
 
-  story('starts all nodes again when a restore that was killed twice is abandoned', async (ann, stage) => {
+  story('abandoning a restore that was killed twice starts all nodes again', async (ann, stage) => {
     const path = join(stage.folder, 'backup');
     await ann.done(ann.calls.backups.take({ clusterId: ann.clusterId, path, force: true, why: null }));
     for (let kills = 0; kills < 2; kills++) await ann.killedAt('Stop node', ann.restore({ kind: 'backup', path }));
@@ -141,7 +141,7 @@ describe('what is unfinished', () => {
     expect((await ann.whole()).quorum.working).toBe(3);
   });
 
-  story('leaves a remedy for an emptied host when a restore is abandoned', async (ann, stage) => {
+  story("after a restore is abandoned, the status advises replacing a wiped host's node", async (ann, stage) => {
     const path = join(stage.folder, 'backup');
     await ann.done(ann.calls.backups.take({ clusterId: ann.clusterId, path, force: true, why: null }));
     stage.empty(3);
@@ -153,8 +153,8 @@ describe('what is unfinished', () => {
   });
 });
 
-describe('the quota', () => {
-  story('is raised with a host down only if the outage is accepted', async (ann, stage) => {
+describe('a database above its quota', () => {
+  story('gets a higher quota with a host down only if the outage is accepted', async (ann, stage) => {
     await configure(ann, { quotaBytes: 32 << 20 });
     await ann.done(ann.apply());
     stage.growStore(48 << 20);
@@ -171,7 +171,7 @@ describe('the quota', () => {
     await stage.put(1, 'again');
   });
 
-  story('fails a restore that applies it, and also the way back', async (ann, stage) => {
+  story('fails a restore, and its rollback, as not serving', async (ann, stage) => {
     const path = join(stage.folder, 'backup');
     await ann.done(ann.calls.backups.take({ clusterId: ann.clusterId, path, force: true, why: null }));
     await configure(ann, { quotaBytes: 8 << 20 });
@@ -181,7 +181,7 @@ describe('the quota', () => {
     expect((await ann.failure(ann.restore({ kind: 'setAside', generation: null })))?.kind).toBe('notServing');
   });
 
-  story('fails an apply after which puts are refused', async (ann, stage) => {
+  story('fails an apply, with the advice to raise the quota', async (ann, stage) => {
     await configure(ann, { quotaBytes: 32 << 20 });
     const begun = ann.apply();
     await ann.reaches('Lock', begun);
