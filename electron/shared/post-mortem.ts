@@ -1,5 +1,6 @@
 /** An explanation as the console and the command line present it, and as Markdown for a ticket. */
 import { formatBytes, formatDuration, formatPercent } from '../../cluster-node/shared/contract/common/wording.ts';
+import { lastErrorLines } from '../../cluster-node/shared/contract/common/last-error.ts';
 import type {
   IncidentSignalChange,
   IncidentClientImpact,
@@ -194,6 +195,7 @@ export function postMortemMarkdown(
     Clients: clientExperienceLines(incidentReportIn(explanation)).map((text) => item(text)),
     Timeline: timeline.map(({ atUnixMs, text }) => item(`${formatZonedTime(atUnixMs, timeZone)} ${text}`)),
     Cause: reasons.flatMap(proven),
+    Errors: lastErrorLines(explanation).map((text) => item(text)),
     'What the fault did': consequences.flatMap(proven),
     'What to do': mergeAdvice(todo, members).map((text) => item(text)),
     'What changed': signalChangeLines(incidentReportIn(explanation)).map((text) => item(text)),

@@ -1,6 +1,7 @@
 /** The three questions about an incident: what happened, who was affected, and what to do now. */
 import type { ReactNode } from 'react';
 import { formatList, pluralizeWithCommas } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { withLastErrors } from '../../../cluster-node/shared/contract/common/last-error.ts';
 import type { IncidentExplanation } from '../../../electron/contract/incidents/causes.ts';
 import type { MembershipPeriod } from '../../../electron/contract/monitoring/history.ts';
 import type { ClusterView } from '../../../electron/contract/model/model.ts';
@@ -19,6 +20,7 @@ import { cn } from '../../ui/class-names.ts';
 import { Collapsible } from '../../ui/collapsible.tsx';
 import { TextWithInlineCode } from '../../ui/prose.tsx';
 import { RunbookLink } from '../../ui/runbook-link.tsx';
+import { LastErrors } from '../../ui/last-errors.tsx';
 import { Advice } from './advice.tsx';
 
 const MAX_CLIENTS = 3;
@@ -48,6 +50,7 @@ export function OpenIncidentAnswers(props: {
             </p>
           )}
           <TextWithInlineCode text={cause ?? cluster.health.detail} />
+          <LastErrors {...withLastErrors(explanation?.lastErrors, cluster.health.lastErrors)} />
         </>
       }
       affected={explanation ? <Affected explanation={explanation} /> : reading}
@@ -79,12 +82,15 @@ export function ExplainedAnswers(props: {
   );
   const advice = mainAdviceIn(explanation);
   const happened = (
-    <p>
-      {main ? `${capitalized(main.text)}.` : explanation.sentence}
-      {alsoOn.length > 0 &&
-        ` The same happened to ${formatList(alsoOn.map(({ name, hostName }) => `${name} on ${hostName}`))}.`}
-      {more > 0 && ` See “Evidence” for ${pluralizeWithCommas(more, 'further cause')}.`}
-    </p>
+    <>
+      <p>
+        {main ? `${capitalized(main.text)}.` : explanation.sentence}
+        {alsoOn.length > 0 &&
+          ` The same happened to ${formatList(alsoOn.map(({ name, hostName }) => `${name} on ${hostName}`))}.`}
+        {more > 0 && ` See “Evidence” for ${pluralizeWithCommas(more, 'further cause')}.`}
+      </p>
+      <LastErrors lastErrors={explanation.lastErrors} />
+    </>
   );
   return (
     <Answers happened={happened} affected={<Affected explanation={explanation} />}>

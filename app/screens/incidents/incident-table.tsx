@@ -1,5 +1,6 @@
 /** The incidents of a cluster or a bundle: when, how long, effect on clients, and cause. */
 import { skipToken, useQuery } from '@tanstack/react-query';
+import { lastErrorLines } from '../../../cluster-node/shared/contract/common/last-error.ts';
 import type { IncidentBundle } from '../../../electron/contract/incidents/bundle.ts';
 import {
   isExplainableIncident,
@@ -120,9 +121,10 @@ function useSummary({ incident, bundle }: TableProps & { incident: Incident }, i
         : skipToken,
     refetchInterval: ({ state }) => (endedAtUnixMs === null || state.data?.verdict === 'unknown') && REFRESH_MS,
   });
-  if (!isRecorded) return { effect: '–', cause: incident.text };
+  const seen = [incident.text, ...lastErrorLines(incident)].join(' ');
+  if (!isRecorded) return { effect: '–', cause: seen };
   const explanation = bundle ? ownExplanation(bundle, incident) : data;
-  if (explanation === null) return { effect: '–', cause: bundle ? 'Not explained in this bundle' : incident.text };
+  if (explanation === null) return { effect: '–', cause: bundle ? 'Not explained in this bundle' : seen };
   if (explanation)
     return { ...incidentReportIn(explanation), causeName: explanation.causes.find(({ explains }) => explains)?.cause };
   return error ? { effect: 'Not known', cause: failureOf(error).message } : { effect: 'Reading…', cause: 'Reading…' };

@@ -91,7 +91,7 @@ export function nodeEventOf(event: PaxosCoreEvent, nameOf: (member: MemberSlot) 
 }
 
 export function alarmEvent(
-  { kind, memberSlot, text, systemError }: Alarm,
+  { kind, memberSlot, text, systemError, lastError }: Alarm,
   { isOver } = { isOver: false },
 ): EventContent {
   const alarm = { kind, isOver };
@@ -102,6 +102,7 @@ export function alarmEvent(
     memberSlot: memberSlot ?? null,
     text: isOver ? `${CLEARED_PREFIX}${text}` : text,
     ...(systemError && { systemError }),
+    ...(lastError && { lastError }),
   };
 }
 

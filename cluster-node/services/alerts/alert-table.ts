@@ -1,5 +1,6 @@
 /** A node's alerts. An alert opens when a problem persists, and ends when no node has seen the problem for a while. */
 import { isOutage } from '../../shared/contract/common/conditions.ts';
+import { withLastErrors } from '../../shared/contract/common/last-error.ts';
 import type { AlertSilence } from '../../shared/contract/services/alert-settings.ts';
 import { CAUSE_DATING_MS } from '../../shared/judgement/causes/ranking.ts';
 import { healthConditionNames } from '../../shared/judgement/judge.ts';
@@ -176,7 +177,8 @@ export class AlertTable {
         trouble.condition !== 'nodeCrashing' && (wasWorse || isNewcomer || known.finding === 'nodeCrashing');
       // Receivers identify an alert by the kind of its condition, so the condition is kept.
       const kept = key === ownKeyOf(trouble) ? {} : { condition: known.condition };
-      this.#sight(keepsWords ? known : { ...known, ...wordsOf(trouble), ...kept }, input);
+      const errors = withLastErrors(known.lastErrors, trouble.lastErrors);
+      this.#sight({ ...known, ...(!keepsWords && { ...wordsOf(trouble), ...kept }), ...errors }, input);
       this.#suspected.delete(suspectOf(trouble));
       this.#recurrences.forget(trouble);
       return;
@@ -219,7 +221,8 @@ export class AlertTable {
       return true;
     }
     const alert = isOpen && !isOther ? known : this.#open(trouble, input.unixMs - beganMsAgo, input);
-    this.#sight({ ...alert, ...wordsOf(trouble), recurredAtUnixMs: input.unixMs - seenMsAgo }, input);
+    const errors = withLastErrors(alert.lastErrors, trouble.lastErrors);
+    this.#sight({ ...alert, ...wordsOf(trouble), ...errors, recurredAtUnixMs: input.unixMs - seenMsAgo }, input);
     return true;
   }
 
@@ -319,7 +322,8 @@ function timesOf({ nowMs, unixMs }: ClockTimes): ClockTimes {
   return { nowMs, unixMs };
 }
 
-function wordsOf({ condition, title, past, text, where, nodeIds, cause, advice, news = [] }: LocatedHealthProblem) {
+function wordsOf(trouble: LocatedHealthProblem) {
+  const { condition, title, past, text, where, nodeIds, cause, advice, news = [] } = trouble;
   const short = { text: text.slice(0, MAX_VITALS_TEXT_LENGTH), where: where.slice(0, MAX_VITALS_TEXT_LENGTH) };
   return {
     condition,
@@ -330,6 +334,7 @@ function wordsOf({ condition, title, past, text, where, nodeIds, cause, advice, 
     title,
     pastTitle: past.title,
     ...short,
+    ...withLastErrors(trouble.lastErrors),
     nodeIds: [...nodeIds],
   };
 }

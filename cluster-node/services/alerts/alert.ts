@@ -3,6 +3,7 @@
  * to each other and merge them. So any node can send what is due, and none repeats what another has sent.
  */
 import * as z from 'zod';
+import { lastErrorsSchema, withLastErrors } from '../../shared/contract/common/last-error.ts';
 import type { AlertSilence } from '../../shared/contract/services/alert-settings.ts';
 import { documentedKindsOf, incidentKindOf } from '../../shared/judgement/documented-kinds.ts';
 import { healthConditionNames } from '../../shared/judgement/judge.ts';
@@ -38,6 +39,7 @@ export const alertSchema = z.object({
   title: z.string(),
   pastTitle: z.string(),
   text: z.string(),
+  lastErrors: lastErrorsSchema,
   where: z.string(),
   nodeIds: z.array(z.string()),
   /** The member that opened the alert, and whose clock gave the start time. */
@@ -73,6 +75,7 @@ export function mergeAlerts(one: Alert, other: Alert): Alert {
   const ends = [one, other].flatMap(({ endedAtUnixMs }) => endedAtUnixMs ?? []);
   return {
     ...(other.sightings > one.sightings ? other : one),
+    ...withLastErrors(first.lastErrors, (first === one ? other : one).lastErrors),
     openedBy: first.openedBy,
     sinceUnixMs: first.sinceUnixMs,
     endedAtUnixMs: ends.length === 0 ? null : Math.max(...ends),

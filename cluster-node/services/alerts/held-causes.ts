@@ -1,4 +1,5 @@
 /** Makes each problem keep its cause from poll to poll, so that a passing sign neither replaces it nor is sent. */
+import { withLastErrors } from '../../shared/contract/common/last-error.ts';
 import {
   type CauseSighting,
   describeHeldCause,
@@ -59,6 +60,7 @@ function withHeldCause(trouble: LocatedHealthProblem, followed: Followed): Locat
       : before;
   return {
     ...shown,
+    ...withLastErrors(before.lastErrors, trouble.lastErrors),
     text: shown === before ? shown.text : `${shown.text} It began with this cause: ${describeHeldCause(held)}.`,
     news: [...(trouble.news ?? []), shown.advice?.cause ?? held.name],
   };

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { escapeUnprintable } from '../../shared/basics/printable.ts';
 import { isOutage } from '../../shared/contract/common/conditions.ts';
 import { formatDuration, formatUtcText, roundDuration } from '../../shared/contract/common/wording.ts';
+import { lastErrorLines } from '../../shared/contract/common/last-error.ts';
 import { alertNameOf } from '../../shared/judgement/documented-kinds.ts';
 import { adviceOnFinding, type HealthConditionName, healthConditions } from '../../shared/judgement/judge.ts';
 import { alertConditionOf } from './alert.ts';
@@ -61,6 +62,7 @@ export function alertItemOf({ alert, of, isUpdate }: AlertNotice, { cluster, clu
       ? [
           isUpdate ? 'Update: a cause or another affected client is now known.' : '',
           text,
+          ...lastErrorLines(alert),
           where && `Where: ${where}`,
           `Since: ${formatUtcText(sinceUnixMs)}`,
           missed,
@@ -69,6 +71,7 @@ export function alertItemOf({ alert, of, isUpdate }: AlertNotice, { cluster, clu
       : [
           wasCutOff ? 'This was not an outage: one node was cut off, and the others kept their quorum.' : '',
           of === 'missed' ? `This could not be reported in time. The report was: “${text}”` : '',
+          ...lastErrorLines(alert),
           where && `Where: ${where}`,
           `From ${formatUtcText(sinceUnixMs)} to ${formatUtcText(endedAtUnixMs)} (${formatDuration(roundDuration(endedAtUnixMs - sinceUnixMs))})`,
           missed,

@@ -2,6 +2,7 @@
 import type { Alarm } from '../contract/common/alarms.ts';
 import type { ClientFinding, ClientServiceStatus } from '../contract/clients/client-service.ts';
 import type { Runbook } from '../contract/common/runbooks.ts';
+import type { LocatedError } from '../contract/common/last-error.ts';
 import type { CauseName } from './causes/catalog.ts';
 import type { AdviceTargets, RemedyKind } from './causes/description.ts';
 import type { CauseSign } from './causes/diagnosis.ts';
@@ -36,6 +37,8 @@ export interface ConditionOccurrence {
   readonly isSlight?: boolean;
   /** What the evidence shows about its cause. Default: the row's `cause`, at `node`. */
   readonly sign?: Partial<CauseSign<NodeEvidence>> | undefined;
+  /** The last error as it was seen, which every reader shows; see last-error.ts. */
+  readonly lastError?: string | undefined;
   readonly alarm?: Alarm;
   readonly ofClients?: ClientFinding;
 }
@@ -105,6 +108,12 @@ export function conditionOccurrence(present: string, past: string): ConditionOcc
 /** Builds an occurrence from a text that has no past-tense form. */
 export function tenselessOccurrence(text: string): ConditionOccurrence {
   return conditionOccurrence(text, `The report was: “${text}”`);
+}
+
+export function lastErrorsOf(occurrences: readonly ConditionOccurrence[]): LocatedError[] {
+  return occurrences.flatMap(({ lastError, node }) =>
+    lastError ? { nodes: node ? [node.name] : [], text: lastError } : [],
+  );
 }
 
 export function nodeNameLookup({ nodes }: Pick<HealthEvidence, 'nodes'>): (memberSlot: number) => string {

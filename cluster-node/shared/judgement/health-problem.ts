@@ -1,9 +1,10 @@
 /** A health problem is a finding as incidents and alerts store it: with a key, a title, and texts in both tenses. */
 import type { AlarmKind } from '../contract/common/alarms.ts';
 import { type IncidentKind, isOutage } from '../contract/common/conditions.ts';
+import { type WithLastErrors, withLastErrors } from '../contract/common/last-error.ts';
 import type { CauseName } from './causes/catalog.ts';
 import { isDueToFaults } from './causes/fault-reach.ts';
-import type { ConditionOccurrence } from './condition.ts';
+import { type ConditionOccurrence, lastErrorsOf } from './condition.ts';
 import { documentedKindsOf, incidentKindOf } from './documented-kinds.ts';
 import { mainCauseOf, realFailureBesideFaults } from './headline.ts';
 import { type HealthConditionName, healthConditions, type HealthFinding, type HealthVerdict } from './judge.ts';
@@ -19,7 +20,7 @@ interface Words {
   readonly text: string;
 }
 
-export interface HealthProblem extends Affected, Words {
+export interface HealthProblem extends Affected, Words, WithLastErrors {
   /** Identifies the problem's kind and subject. */
   readonly key: string;
   readonly kind: IncidentKind;
@@ -66,9 +67,13 @@ export function healthProblemsOf(verdict: HealthVerdict, findings = verdict.find
     const subject = node
       ? { id: node.nodeId, name: `${part ? 'The host of ' : ''}${node.name} of ${name}`, hostId: node.hostId }
       : { id: clusterId, name, hostId: null };
-    const trouble = { ...healthProblemOf(condition, { ...subject, clusterId }, finding), ...causeOf(finding, verdict) };
+    const trouble = {
+      ...healthProblemOf(condition, { ...subject, clusterId }, finding),
+      ...causeOf(finding, verdict),
+      ...withLastErrors(lastErrorsOf([finding, ...findingsBehind(finding, verdict)])),
+    };
     const worse = troubles.get(trouble.key);
-    troubles.set(trouble.key, worse && worse.text !== trouble.text ? withTextOf(worse, trouble) : (worse ?? trouble));
+    troubles.set(trouble.key, worse ? joined(worse, trouble) : trouble);
   }
   return [...troubles.values()];
 }
@@ -85,6 +90,16 @@ function causeOf(finding: HealthFinding, verdict: HealthVerdict): Partial<Health
     ...(causeName && { causeName, causeNodes: nodes.map(({ name }) => name) }),
     ...(isDueToFaults(verdict.situation.faults, { name: causeName, nodes }) && { isDueToFault: true }),
   };
+}
+
+/** The findings that may have led to a finding about the whole cluster. Their errors are shown with it. */
+function findingsBehind({ condition }: HealthFinding, { findings, situation }: HealthVerdict): HealthFinding[] {
+  const { working } = situation.quorum;
+  const atMissingNodes = findings.filter(({ node }) => node && !working.includes(node.memberSlot));
+  if (condition === 'noMargin') return atMissingNodes;
+  if (!isOutage(incidentKindOf(condition)) && condition !== 'clientsImpaired') return [];
+  const affectsClients = (one: HealthFinding) => one.ofClients ?? healthConditions[one.condition].explains;
+  return [...atMissingNodes, ...findings.filter(affectsClients)];
 }
 
 /** The finding whose diagnosis applies. A finding about the whole cluster is often the effect of one at a node. */
@@ -124,9 +139,12 @@ export function healthProblemOf(
     text: text[0],
     past: { title: titleOf(past), text: text[1] },
     ...(hasLastedMs !== undefined && { hasLastedMs }),
+    ...withLastErrors(lastErrorsOf([found])),
   };
 }
 
-function withTextOf(worse: HealthProblem, { text, past }: HealthProblem): HealthProblem {
-  return { ...worse, text: `${worse.text} ${text}`, past: { ...worse.past, text: `${worse.past.text} ${past.text}` } };
+function joined(worse: HealthProblem, { text, past, lastErrors }: HealthProblem): HealthProblem {
+  const both = { ...worse, ...withLastErrors(worse.lastErrors, lastErrors) };
+  if (worse.text === text) return both;
+  return { ...both, text: `${worse.text} ${text}`, past: { ...worse.past, text: `${worse.past.text} ${past.text}` } };
 }

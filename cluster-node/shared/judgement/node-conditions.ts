@@ -340,7 +340,13 @@ function underAlarm(isMeant: (kind: AlarmKind) => boolean): HealthCondition['rul
     for (const node of now.nodes)
       for (const alarm of node.report?.alarms ?? [])
         if (isMeant(alarm.kind))
-          all.push({ ...tenselessOccurrence(sentenceOf(alarm.text)), node, alarm, sign: causeSignOfAlarm(alarm, now) });
+          all.push({
+            ...tenselessOccurrence(sentenceOf(alarm.text)),
+            node,
+            alarm,
+            lastError: alarm.lastError,
+            sign: causeSignOfAlarm(alarm, now),
+          });
     return all;
   };
 }

@@ -1,5 +1,6 @@
 /** An incident for a terminal: its title, duration, cause and what to do, and then the timeline and the evidence. */
 import { asSentence } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { lastErrorLines, withLastErrors } from '../../../cluster-node/shared/contract/common/last-error.ts';
 import type { CauseFinding, IncidentExplanation } from '../../contract/incidents/causes.ts';
 import { type Incident, effectEndOf } from '../../contract/incidents/incidents.ts';
 import type { Remedy } from '../../contract/model/remedies.ts';
@@ -51,6 +52,7 @@ export function incidentReport({ incident, explanation, remedies, more }: Incide
       cause === undefined
         ? `${explanation ? 'The cause is not known. ' : ''}${incident.text}`
         : `Cause: ${asSentence(isCauseShown ? headOf(cause) : cause.title)}`,
+      ...lastErrorLines(withLastErrors(explanation?.lastErrors, incident.lastErrors)),
     ],
     next: whatToDo(step, { incident, remedies }),
     details: Object.entries(sections).flatMap(([title, lines = []]) =>

@@ -1,4 +1,5 @@
 /** An explanation as text: a summary that fits one screen, or all of it. */
+import { lastErrorLines } from '../../../cluster-node/shared/contract/common/last-error.ts';
 import type { IncidentExplanation, CauseFinding, IncidentReport } from '../../contract/incidents/causes.ts';
 import type { Incident } from '../../contract/incidents/incidents.ts';
 import {
@@ -17,7 +18,7 @@ const MORE_STEPS = 'There are more steps than fit here. To list all of them: --d
 const MORE_UNKNOWN = 'Some facts are not known. To list them with all evidence and findings: --details';
 
 /**
- * Always shows the title, a node that is still down, the main cause, its next step, the main change and the names of
+ * Always shows the title, a node that is still down, the main cause, the errors, the next step, the main change and the names of
  * all other findings. Adds the rest while it fits on the screen. `incidents`: the cluster's incidents.
  */
 export function incidentSummary(
@@ -40,6 +41,7 @@ export function incidentSummary(
     Effect: [] as string[],
     Clients: [] as string[],
     Causes: causes.slice(0, 1),
+    Errors: lastErrorLines(explanation),
     'What to do': steps[0] ?? [],
     'What changed': changes.slice(0, 1),
     'Also in this period': [] as string[],
@@ -110,6 +112,7 @@ export function incidentSections(explanation: IncidentExplanation) {
     Clients: clientExperienceLines(report),
     Timeline: report.timeline.map(timelineLine),
     Causes: reasons.flatMap(causeLines),
+    Errors: lastErrorLines(explanation),
     'What the fault did': consequences.flatMap(causeLines),
     'What to do': todo.flatMap(todoLines),
     'What changed': signalChangeLines(report),

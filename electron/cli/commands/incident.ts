@@ -1,5 +1,6 @@
 /** What went wrong, and why. */
 import { pluralize } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { lastErrorLines } from '../../../cluster-node/shared/contract/common/last-error.ts';
 import { auditResultOf } from '../../contract/state/audit.ts';
 import { describeAuthor } from '../../contract/model/authors.ts';
 import type { IncidentExplanation } from '../../contract/incidents/causes.ts';
@@ -221,7 +222,7 @@ async function show(client: EngineClient, id: string, options: Form): Promise<vo
   const full = () =>
     joinParagraphs([
       formatTable([incident], incidentColumns) ?? [],
-      incident.text,
+      [incident.text, ...(explanation ? [] : lastErrorLines(incident))],
       ...remedyHintsFor({ remedies: renewal }),
       ...textSection('Symptoms', symptoms),
       ...unrecorded,

@@ -6,6 +6,7 @@ import {
   pluralizeWithCommas,
   roundDuration,
 } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { lastErrorLines } from '../../../cluster-node/shared/contract/common/last-error.ts';
 import { labelKeysOf, labelOf } from '../../contract/model/labels.ts';
 import {
   type ClusterView,
@@ -55,7 +56,7 @@ export function statusReport(cluster: ClusterView, hosts: readonly HostView[]): 
     outcome: [`${name}: ${health.headline}`, ...margin].join(' '),
     next: first ? riskWithStep(first) : step,
     details: [
-      points.map((point) => `- ${point}`),
+      [...points, ...lastErrorLines(health)].map((point) => `- ${point}`),
       pairLines(cluster),
       stoppedLines(cluster),
       quotaLine(cluster, hosts, QUOTA_SHOWN_FROM_RATIO),

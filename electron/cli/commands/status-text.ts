@@ -8,6 +8,7 @@ import {
   formatPercent,
   roundDuration,
 } from '../../../cluster-node/shared/contract/common/wording.ts';
+import { lastErrorLines } from '../../../cluster-node/shared/contract/common/last-error.ts';
 import { describeAuthor } from '../../contract/model/authors.ts';
 import { labelKeysOf, labelOf } from '../../contract/model/labels.ts';
 import type { ClusterView, HostView, NodeView } from '../../contract/model/model.ts';
@@ -179,6 +180,7 @@ function verdictLines(cluster: ClusterView): string[] {
     ...(level === 'ok' && points.length === 1
       ? [`${head} ${detail}`]
       : [head, ...points.map((point) => `  - ${point}`)]),
+    ...lastErrorLines(health).map((line) => `  - ${line}`),
     ...pairLines(cluster),
     ...(wayOut && !isReportedBelow ? [`next: ${wayOut.nextStep.replaceAll('\n', ' ')}`] : []),
     ...remedyHintsFor({ remedies: [...first, ...others] })

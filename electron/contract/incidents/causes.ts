@@ -17,6 +17,7 @@ import { incidentSchema, unixMsSchema } from './incidents.ts';
 import { clusterIdSchema, hostIdSchema, nodeIdSchema } from '../model/model.ts';
 import { remediesSchema } from '../model/remedies.ts';
 import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
+import { lastErrorsSchema } from '../../../cluster-node/shared/contract/common/last-error.ts';
 
 /** The latest time that a `Date` can hold. */
 const LATEST_UNIX_MS = 8.64e15;
@@ -102,7 +103,9 @@ export const incidentFactsSchema = z.object({
   brokenPaths: z.array(probeOutageSchema).optional(),
   /** Known incidents. Only those of this cluster count. */
   incidents: z
-    .array(incidentSchema.pick({ clusterId: true, beganAtUnixMs: true, endedAtUnixMs: true, cause: true }))
+    .array(
+      incidentSchema.pick({ clusterId: true, beganAtUnixMs: true, endedAtUnixMs: true, cause: true, lastErrors: true }),
+    )
     .optional(),
 });
 export type IncidentFacts = z.infer<typeof incidentFactsSchema>;
@@ -223,6 +226,8 @@ export const incidentExplanationSchema = z.object({
   effect: causeEvidenceSchema.nullable(),
   /** Most important first. */
   causes: z.array(causeFindingSchema),
+  /** The errors of the period, as they were seen. */
+  lastErrors: lastErrorsSchema,
   /** Causes that were considered, each with the figure that speaks against it. */
   ruledOut: z.array(consideredSchema),
   /** What the figures do not tell, in sentences. */

@@ -10,6 +10,7 @@ import { journalEntrySchema } from '../monitoring/journal.ts';
 import { clusterIdSchema, hostIdSchema, nameSchema } from '../model/model.ts';
 import { timelineEventSchema } from '../state/timeline-event.ts';
 import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
+import { lastErrorsSchema } from '../../../cluster-node/shared/contract/common/last-error.ts';
 
 /** Milliseconds since 1970 on the engine's clock, up to the year 9999. */
 export const unixMsSchema = z.number().min(0).max(253_402_000_000_000);
@@ -26,6 +27,8 @@ const symptomSchema = z.object({
   /** The texts are in the past tense once the symptom has ended. */
   title: stringOf('text'),
   text: stringOf('text'),
+  /** The errors that were seen while it lasted. An incident has those of all its symptoms. */
+  lastErrors: lastErrorsSchema,
   beganAtUnixMs: unixMsSchema,
   /** When the symptom was last seen. */
   seenAtUnixMs: unixMsSchema,

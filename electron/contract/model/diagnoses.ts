@@ -1,6 +1,7 @@
 /** What is wrong with a cluster now, where, and what to do about it. */
 import * as z from 'zod';
 import { diagnosisKinds } from '../../../cluster-node/shared/contract/common/conditions.ts';
+import { lastErrorsSchema } from '../../../cluster-node/shared/contract/common/last-error.ts';
 import { remediesSchema } from './remedies.ts';
 
 export const healthSchema = z.object({
@@ -15,6 +16,8 @@ export const healthSchema = z.object({
   points: z.array(z.string()),
   /** For each point, the kind of its diagnosis or incident. */
   pointKinds: z.array(z.string()),
+  /** The errors behind the problems, as they were seen. */
+  lastErrors: lastErrorsSchema,
   /** Remedies for clients that are not served, and for certificate problems. */
   remedies: remediesSchema,
   /** Hosts that are short of CPU. This affects neither `level` nor the exit code until clients notice it. */

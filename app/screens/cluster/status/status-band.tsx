@@ -23,6 +23,7 @@ import { Countdown } from '../../../ui/figures.tsx';
 import { Link } from '../../../ui/link.tsx';
 import { TextWithInlineCode } from '../../../ui/prose.tsx';
 import { RunbookLink } from '../../../ui/runbook-link.tsx';
+import { LastErrors } from '../../../ui/last-errors.tsx';
 import { hasNoFaultTolerance } from '../../../words/margin.ts';
 import { ClusterMenu } from './action-menus.tsx';
 import { LastIncidentLink, OpenIncidentLink } from './incident-links.tsx';
@@ -30,6 +31,9 @@ import { ClusterStatusDetails } from './status-details.tsx';
 import { PairLinks } from './pair-links.tsx';
 
 const washes = { ok: 'bg-bg', unknown: 'bg-bg', warn: 'border-warn/60 bg-warnwash', bad: 'border-bad bg-badwash' };
+
+/** The details list all of them. */
+const MAX_ERRORS = 2;
 
 /** `children`: the tabs. */
 export function ClusterStatusHeader({ cluster, children }: { cluster: ClusterView; children: ReactNode }) {
@@ -115,6 +119,7 @@ export function ClusterStatusHeader({ cluster, children }: { cluster: ClusterVie
           {details}
         </div>
       )}
+      {!isOneLine && <LastErrors lastErrors={health.lastErrors?.slice(0, MAX_ERRORS)} />}
       {!isOneLine && (
         <div className="flex flex-wrap items-center gap-x-2 gap-y-1 empty:hidden">
           {nextStep !== null && <TextWithInlineCode className="mr-1" text={nextStep} />}

@@ -9,11 +9,12 @@ import { useClusterHealth } from '../../../live/shown-health.ts';
 import { HostHealthIcon } from '../../../ui/condition.tsx';
 import { RunbookLinks } from '../../../ui/runbook-link.tsx';
 import { TextWithInlineCode } from '../../../ui/prose.tsx';
+import { LastErrors } from '../../../ui/last-errors.tsx';
 
 /** `offersHealing` false: a drill needs the active faults. */
 export function ClusterStatusDetails({ cluster, offersHealing }: { cluster: ClusterView; offersHealing: boolean }) {
   const [open, setOpen] = useState(false);
-  const { headline, points, remedies, overload } = useClusterHealth(cluster);
+  const { headline, points, lastErrors, remedies, overload } = useClusterHealth(cluster);
   const { diagnoses } = cluster;
   const advised = diagnoses.flatMap((one) => one.remedies ?? []);
   const forClients = remedies?.filter(
@@ -55,6 +56,7 @@ export function ClusterStatusDetails({ cluster, offersHealing }: { cluster: Clus
                 </li>
               ))}
             </ul>
+            <LastErrors lastErrors={lastErrors} />
             <div className="flex flex-wrap gap-2 empty:hidden">
               <RemedyButtons actions={closing(remedyActionsOf(forClients, cluster))} />
             </div>

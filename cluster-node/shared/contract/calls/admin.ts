@@ -13,6 +13,7 @@ import { exitReasonSchema } from '../common/exit-codes.ts';
 import { reportedWorkProgressSchema } from '../common/node-work.ts';
 import { stringOf } from '../common/string-kinds.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
+import { lastErrorSchema } from '../common/last-error.ts';
 import { activeNodeFaultSchema, nodeFaultLeaseSchema } from '../faults/fault.ts';
 import { driveBaselineSchema } from '../host/hardware.ts';
 import { hostReportSchema } from '../host/host-report.ts';
@@ -56,6 +57,8 @@ export const nodeEventSchema = z.object({
   alarm: z.object({ kind: alarmKindSchema, isOver: z.boolean() }).optional(),
   /** The system error that caused an alarm or, in a flight record, an exit. */
   systemError: systemErrorSchema,
+  /** A post-mortem lists the error of any event in its period. */
+  lastError: lastErrorSchema,
   /** Only `faultInjected` and `faultEnded` have this. */
   faultId: stringOf('safe').optional(),
   /** Only for `steppedDown` after a stall of the process: how much earlier the node had stopped leading. */

@@ -18,6 +18,7 @@ import { hostFindingSchema } from '../host/host-report.ts';
 import { revisionStampSchema } from '../clients/stamp.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
 import { stringOf } from '../common/string-kinds.ts';
+import { lastErrorSchema } from '../common/last-error.ts';
 
 /** How the values of several seconds are aggregated. */
 export type MetricAggregation = 'last' | 'max' | 'mean' | 'sum';
@@ -252,8 +253,16 @@ export const nodeRunEndSchema = z.object({
   /** With `failed`: the name of its exit code. Missing: not recorded. */
   exitReason: exitReasonSchema.optional(),
   systemError: systemErrorSchema,
+  lastError: lastErrorSchema,
   /** Set if starts have failed since the run ended. `agoMs`: time since the first failed start. */
-  failedStart: z.object({ exitReason: exitReasonSchema, systemError: systemErrorSchema, agoMs: z.number() }).optional(),
+  failedStart: z
+    .object({
+      exitReason: exitReasonSchema,
+      systemError: systemErrorSchema,
+      lastError: lastErrorSchema,
+      agoMs: z.number(),
+    })
+    .optional(),
   /** With `hostRestarted`: the node was not stopped first. */
   isUnclean: z.boolean().optional(),
   /** The revision at which the node stopped serving clients, if it was stopped. */

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { systemErrorSchema } from './system-error.ts';
 import { stringOf } from './string-kinds.ts';
+import { lastErrorSchema } from './last-error.ts';
 
 /** What a node stops doing while an alarm of each kind is active. */
 export const stoppedByAlarm = {
@@ -64,6 +65,7 @@ export const alarmSchema = z.object({
   /** What is wrong and what to do. */
   text: stringOf('text'),
   systemError: systemErrorSchema,
+  lastError: lastErrorSchema,
 });
 export type Alarm = z.infer<typeof alarmSchema>;
 

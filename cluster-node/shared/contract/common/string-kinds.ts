@@ -17,6 +17,8 @@ export type StringKind =
   | 'key'
   /** Sentences that may mention names, addresses and clients. */
   | 'text'
+  /** An error as it was seen. Like `text`, but any name in double quotes counts as a client's. */
+  | 'errorText'
   /** Sentences about keys. */
   | 'keyText';
 

@@ -5,7 +5,9 @@ import type { Period } from '../../../contract/basics/period.ts';
 import { itemsDuring, periodEndingAt, periodMs } from '../../../shared/periods.ts';
 
 /** A period in which the node had no process that served requests. `paused`: it was frozen until its run ended. */
-export interface NodeAbsence extends Period, Pick<NodeRunEnd, 'text' | 'exitReason' | 'systemError' | 'isUnclean'> {
+export interface NodeAbsence
+  extends Period,
+    Pick<NodeRunEnd, 'text' | 'exitReason' | 'systemError' | 'lastError' | 'isUnclean'> {
   readonly way: NodeRunEnd['way'] | 'paused';
   readonly isOver: boolean;
   readonly endsFreeze?: true;
@@ -91,6 +93,7 @@ function partsOf(
       text: 'could not start',
       exitReason: failedStart.exitReason,
       systemError: failedStart.systemError,
+      lastError: failedStart.lastError,
       fromUnixMs,
       ...end,
     },

@@ -32,6 +32,7 @@ import {
   wasNodeDown,
   SAMPLE_SKEW_MS,
 } from './facts.ts';
+import { lastErrorsIn } from './last-errors.ts';
 import { causeDetailsOf } from './load-source.ts';
 import { mayCauseEffect, notableCauses } from './notability.ts';
 import { hasOpenedIncident, withOpeningFindings } from './opening.ts';
@@ -184,6 +185,7 @@ export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?
         }),
       )
       .concat(further),
+    ...lastErrorsIn(facts, effect),
     ruledOut: ruledOut.filter(({ cause }) => !further.some((one) => one.cause === cause)),
     ...remediesOf(
       facts.nodes.map(({ name, remedies = [] }) => ({

@@ -283,18 +283,19 @@ function alarmPeriodsOf(node: NodeRecording, absences: readonly NodeAbsence[], r
     absences.findLast(({ toUnixMs }) => toUnixMs <= atUnixMs)?.toUnixMs ?? read.fromUnixMs;
   const endOfRun = (atUnixMs: number) =>
     Math.max(atUnixMs, absences.find(({ toUnixMs }) => toUnixMs > atUnixMs)?.fromUnixMs ?? node.readAtUnixMs);
-  for (const { alarm, atUnixMs, text, systemError, ...event } of node.events) {
+  for (const { alarm, atUnixMs, text, systemError, lastError, ...event } of node.events) {
     if (alarm === undefined) continue;
     const { kind, isOver } = alarm;
     const memberSlot = event.memberSlot ?? undefined;
     const span = standing(kind, memberSlot, atUnixMs);
     if (span !== undefined && isOver) span.toUnixMs = atUnixMs;
-    if (span !== undefined && systemError) Object.assign(span, { text, systemError });
+    if (span !== undefined && systemError) Object.assign(span, { text, systemError, lastError });
     if (span !== undefined) continue;
     // The alarm was raised before the period that was read.
     const isOld = isOver || (event.kind === 'alarmStands' && !MOMENTARY.has(kind));
     const toUnixMs = isOver || MOMENTARY.has(kind) ? atUnixMs : Math.min(endOfRun(atUnixMs), read.toUnixMs);
-    spans.push({ kind, memberSlot, text, systemError, fromUnixMs: isOld ? startOfRun(atUnixMs) : atUnixMs, toUnixMs });
+    const fromUnixMs = isOld ? startOfRun(atUnixMs) : atUnixMs;
+    spans.push({ kind, memberSlot, text, systemError, lastError, fromUnixMs, toUnixMs });
   }
   const last = node.samples.at(-1);
   const isWritten = last !== undefined && node.readAtUnixMs - last.atUnixMs < SAMPLE_PERSIST_LAG_MS;

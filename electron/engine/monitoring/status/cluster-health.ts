@@ -4,15 +4,18 @@ import {
   standbysWithoutReceiversIn,
 } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
+import { withLastErrors } from '../../../../cluster-node/shared/contract/common/last-error.ts';
 import { documentedKindsOf } from '../../../../cluster-node/shared/judgement/documented-kinds.ts';
 import { healthHeadlineOf, mainCauseOf, conditionPhrase } from '../../../../cluster-node/shared/judgement/headline.ts';
 import {
   healthConditions,
   type HealthFinding,
   type HealthConditionName,
+  isCausedByChange,
 } from '../../../../cluster-node/shared/judgement/judge.ts';
 import { healthProblemsOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
 import { describeStandby } from '../../../../cluster-node/shared/judgement/standby-conditions.ts';
+import { lastErrorsOf } from '../../../../cluster-node/shared/judgement/condition.ts';
 import type { ClusterView } from '../../../contract/model/model.ts';
 import type { Remedy } from '../../../contract/model/remedies.ts';
 import { remediesOf, adviceText } from '../../state/failures/pure/advice.ts';
@@ -70,6 +73,7 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
     detail: points.join(' '),
     points,
     pointKinds: all.map(({ kind }) => kind),
+    ...withLastErrors(lastErrorsOf(findings.filter((one) => !isCausedByChange(one, situation)))),
     ...remediesOf([{ remedies }, ...holders.map((one) => adviceForFinding(one, [], status))]),
     ...busy,
   };

@@ -56,6 +56,7 @@ export function createRedactor(
     client: (given) => (replaceAddresses && !FIXED_NAMES.has(given) ? client(given) : given),
     key: (given) => (keyNames || given === '' ? given : key(given)),
     text,
+    errorText: (given) => text(given.replace(/"([^"]+)"/g, (_, name: string) => `"${replacers.client(name)}"`)),
     keyText: (given) => (keyNames ? text(given) : WITHHELD),
   };
   // Traffic repeats the same few addresses many thousand times.

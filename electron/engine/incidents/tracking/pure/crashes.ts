@@ -1,4 +1,5 @@
 /** Every unplanned exit is a symptom, however short it was. A node's crashes that follow each other are one symptom. */
+import { withLastErrors } from '../../../../../cluster-node/shared/contract/common/last-error.ts';
 import { isCrash } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { incidentKindOf } from '../../../../../cluster-node/shared/judgement/documented-kinds.ts';
 import type { IncidentFacts, NodeRecording } from '../../../../contract/incidents/causes.ts';
@@ -26,7 +27,7 @@ export function crashesIn(
       // A freeze is a symptom of its own, and the kill that ends it is no crash.
       .filter(({ way, endsFreeze, ...how }) => way !== 'paused' && !endsFreeze && isCrash({ way, ...how }))
       .filter((absence) => periodsOverlap(absence, period) && !mayBePlannedReboot(node, absence))
-      .map(({ fromUnixMs, toUnixMs, isOver, way, text }): TrackedSymptom => {
+      .map(({ fromUnixMs, toUnixMs, isOver, way, text, lastError }): TrackedSymptom => {
         const endUnixMs = isOver ? toUnixMs : Math.min(toUnixMs, fromUnixMs + STILL_DOWN_MS);
         const isKill =
           way === 'killed' &&
@@ -44,6 +45,7 @@ export function crashesIn(
           hostId: node.hostId,
           ...words,
           past: words,
+          ...(lastError && { lastErrors: [{ nodes: [node.name], text: lastError }] }),
           causes: [],
           crashes: [{ fromUnixMs, toUnixMs: endUnixMs, ...(isKill && { isKill }) }],
           beganAtUnixMs: fromUnixMs,
@@ -101,6 +103,7 @@ export function mergeCrashSeries(known: TrackedSymptom, found: TrackedSymptom): 
     text,
     past: crashes.length === 1 ? { title, text } : { title: `${title} ${count}`, text: `Most recently, ${text}` },
     crashes,
+    ...withLastErrors(known.lastErrors, found.lastErrors),
     ...(found.isApproximate && crashes.length !== known.crashes?.length && { isApproximate: true }),
     beganAtUnixMs: Math.min(known.beganAtUnixMs, found.beganAtUnixMs),
     seenAtUnixMs,

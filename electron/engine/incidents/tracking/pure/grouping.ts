@@ -3,6 +3,7 @@
  * that begins long after the last change, or that has another cause, is a separate incident.
  */
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { withLastErrors } from '../../../../../cluster-node/shared/contract/common/last-error.ts';
 import { describeHeldCause, heldCauseOf } from '../../../../../cluster-node/shared/judgement/causes/held-cause.ts';
 import { healthConditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type Incident, MAX_SYMPTOMS } from '../../../../contract/incidents/incidents.ts';
@@ -153,6 +154,7 @@ export function incidentOfGroup(group: SymptomGroup): Incident {
     isEndKnown: last.isEndKnown,
     ...(tail.length > 0 && { servedAgainAtUnixMs }),
     ...(cause && { cause }),
+    ...withLastErrors(...group.map(({ lastErrors }) => lastErrors)),
     ...(timed.some(({ isApproximate }) => isApproximate) && { isApproximate: true }),
     ...(others.length > 0 && { symptoms: others.map(symptomOf).sort((a, b) => a.beganAtUnixMs - b.beganAtUnixMs) }),
     foundIn: worst.foundIn,
@@ -195,6 +197,7 @@ function symptomOf(kept: TrackedSymptom) {
     endedAtUnixMs,
     isEndKnown,
     ...(kept.isApproximate && { isApproximate: true }),
+    ...(kept.lastErrors && { lastErrors: kept.lastErrors }),
     ...(kept.crashes && { crashes: kept.crashes }),
   };
 }

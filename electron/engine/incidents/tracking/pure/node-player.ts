@@ -120,11 +120,11 @@ function alarmPlayerOf(events: readonly RecordedEvent[]): (atUnixMs: number) => 
   let next = 0;
   return (atUnixMs) => {
     for (let event = events[next]; event !== undefined && event.atUnixMs <= atUnixMs; event = events[++next]) {
-      const { kind, alarm, memberSlot, text } = event;
+      const { kind, alarm, memberSlot, text, lastError } = event;
       if (kind === 'runBegan') active.clear();
       const key = `${alarm?.kind} ${memberSlot}`;
       if (alarm?.isOver) active.delete(key);
-      else if (alarm) active.set(key, { kind: alarm.kind, text, ...(memberSlot && { memberSlot }) });
+      else if (alarm) active.set(key, { kind: alarm.kind, text, lastError, ...(memberSlot && { memberSlot }) });
     }
     return [...active.values()];
   };

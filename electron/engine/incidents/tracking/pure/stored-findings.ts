@@ -1,5 +1,6 @@
 /** Completes the explanation of a period with stored post-mortems, which outlast the flight records. */
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
+import { withLastErrors } from '../../../../../cluster-node/shared/contract/common/last-error.ts';
 import type { CauseFinding, IncidentExplanation, IncidentReport } from '../../../../contract/incidents/causes.ts';
 import { type Incident, effectEndOf } from '../../../../contract/incidents/incidents.ts';
 import type { Period } from '../../../../contract/basics/period.ts';
@@ -67,6 +68,7 @@ export function withStoredFindings(
     ...base,
     report: { ...incidentReportIn(base), timeline },
     causes,
+    ...withLastErrors(...[lead, ...known, fresh].map(({ lastErrors }) => lastErrors)),
     ruledOut: fresh.ruledOut.filter(({ cause }) => !causes.some((one) => one.cause === cause)),
   };
 }

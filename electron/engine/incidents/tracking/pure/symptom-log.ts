@@ -1,4 +1,5 @@
 /** Turns health problems into symptoms with a beginning and an end. Very brief problems are ignored. */
+import { withLastErrors } from '../../../../../cluster-node/shared/contract/common/last-error.ts';
 import { heldCauseOf, withSighting } from '../../../../../cluster-node/shared/judgement/causes/held-cause.ts';
 import { healthConditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type ProblemRecurrence, RecurrenceTracker } from '../../../../../cluster-node/shared/judgement/recurrence.ts';
@@ -110,7 +111,8 @@ export class SymptomLog {
     const causes = sighting ? withSighting(earlier, sighting) : earlier;
     this.#tracked.set(trouble.key, { sinceUnixMs, seenAtUnixMs: atUnixMs, goneAtUnixMs: null, lead: lead + 1, causes });
     const causeName = heldCauseOf(causes, { fromUnixMs: open?.beganAtUnixMs ?? sinceUnixMs, toUnixMs: atUnixMs })?.name;
-    const seen = { ...trouble, seenAtUnixMs: atUnixMs, causes, causeName };
+    const errors = withLastErrors(open?.lastErrors, trouble.lastErrors);
+    const seen = { ...trouble, ...errors, seenAtUnixMs: atUnixMs, causes, causeName };
     if (open === undefined) {
       if (atUnixMs - sinceUnixMs >= lastsMs)
         this.#add({ ...seen, beganAtUnixMs: sinceUnixMs, endedAtUnixMs: null, isEndKnown: false, foundIn: 'live' });
@@ -118,6 +120,7 @@ export class SymptomLog {
       open.title !== trouble.title ||
       open.text !== trouble.text ||
       open.causeName !== causeName ||
+      open.lastErrors?.length !== errors.lastErrors?.length ||
       atUnixMs - open.seenAtUnixMs >= RENEW_MS
     ) {
       // A warning that has become a failure is reported again.
@@ -182,7 +185,8 @@ export class SymptomLog {
     // The beginning decides the cause, and only the recordings show an earlier beginning.
     const earlier = (found.causes ?? []).filter((one) => one.fromUnixMs < (before.causes?.[0]?.fromUnixMs ?? Infinity));
     const causes = [...earlier, ...(before.causes ?? [])];
-    const known = { ...before, causes, ...(found.isApproximate && { isApproximate: true }) };
+    const errors = withLastErrors(before.lastErrors, found.lastErrors);
+    const known = { ...before, causes, ...errors, ...(found.isApproximate && { isApproximate: true }) };
     const tracked = before.endedAtUnixMs === null ? this.#tracked.get(known.key) : undefined;
     if (tracked) tracked.causes = [...earlier, ...tracked.causes];
     const beganAtUnixMs = Math.min(known.beganAtUnixMs, found.beganAtUnixMs);

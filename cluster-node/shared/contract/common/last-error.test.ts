@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest';
+import { lastErrorLines, lastErrorSchema, toErrorLine, withLastErrors } from './last-error.ts';
+
+test('an error with line breaks and control characters becomes one line', () => {
+  expect(lastErrorSchema.parse(' EIO:\n\ti/o\u001b error\u202e ')).toBe('EIO: i/o error');
+});
+
+test('a long error is cut before a word, so that no half of an address remains', () => {
+  const line = toErrorLine(`${'a '.repeat(146)}10.20.30.40`);
+  expect([line.length, line.slice(-5), toErrorLine(line)]).toEqual([293, 'a a …', line]);
+  expect(toErrorLine('x'.repeat(5000))).toHaveLength(300);
+});
+
+test('nodes with the same error share a line', () => {
+  const at = (node: string, text: string) => [{ nodes: [node], text }];
+  expect(lastErrorLines(withLastErrors(at('a', 'EIO'), [{ nodes: [], text: 'EPERM' }], at('b', 'EIO')))).toEqual([
+    'Last error of a and b: EIO',
+    'Last error: EPERM',
+  ]);
+});
+
+test('of too many errors, the first ones and the last are kept', () => {
+  const errors = ['1', '2', '3', '4', '5', '6'].map((text) => ({ nodes: [], text }));
+  expect(withLastErrors(errors).lastErrors?.map(({ text }) => text)).toEqual(['1', '2', '3', '6']);
+});

@@ -1,0 +1,41 @@
+/** The errors of a period as they were seen. They are listed whether or not a cause accounts for them. */
+import {
+  type LocatedError,
+  type WithLastErrors,
+  withLastErrors,
+} from '../../../../cluster-node/shared/contract/common/last-error.ts';
+import type { Period } from '../../../contract/basics/period.ts';
+import { periodEndingAt, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
+import { type IndexedIncidentFacts, type NodeIncidentFacts, SAMPLE_SKEW_MS } from './facts.ts';
+
+type DatedError = LocatedError & Period;
+
+/** From the flight records, and from the incidents, which also have what only a console saw. Those of `effect` come first. */
+export function lastErrorsIn(facts: IndexedIncidentFacts, effect: Period | null): WithLastErrors {
+  const asked = widenPeriod(facts.asked, SAMPLE_SKEW_MS);
+  const all = [...facts.nodes.flatMap(recordedErrorsOf), ...incidentErrorsIn(facts)].filter((one) =>
+    periodsOverlap(one, asked),
+  );
+  const matter = widenPeriod(effect ?? asked, SAMPLE_SKEW_MS);
+  return withLastErrors(
+    all.filter((one) => periodsOverlap(one, matter)),
+    all,
+  );
+}
+
+function recordedErrorsOf({ name, absences, alarms, events }: NodeIncidentFacts): DatedError[] {
+  const moments = events
+    .filter(({ lastError, alarm, kind }) => lastError && !alarm && kind !== 'runEnded')
+    .map(({ lastError, atUnixMs, ms = 0 }) => ({ lastError, ...periodEndingAt(atUnixMs, ms) }));
+  return [...absences, ...alarms, ...moments].flatMap(({ lastError, fromUnixMs, toUnixMs }) =>
+    lastError ? { nodes: [name], text: lastError, fromUnixMs, toUnixMs } : [],
+  );
+}
+
+function incidentErrorsIn({ incidents = [], clusterId, nowUnixMs }: IndexedIncidentFacts): DatedError[] {
+  return incidents
+    .filter((one) => one.clusterId === clusterId)
+    .flatMap(({ lastErrors = [], beganAtUnixMs: fromUnixMs, endedAtUnixMs }) =>
+      lastErrors.map(({ nodes, text }) => ({ nodes, text, fromUnixMs, toUnixMs: endedAtUnixMs ?? nowUnixMs })),
+    );
+}
