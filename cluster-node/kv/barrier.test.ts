@@ -12,7 +12,7 @@ const emptyTransaction = (origin: number, { generationKey, ballot }: Barrier, se
     { kind: 'txn', request: TxnRequest.create() },
   );
 
-test('a barrier is a command of format 1, which no member can have proposed', () => {
+test('a barrier is encoded as a format 1 command with an origin that no member has', () => {
   const barrier = { generationKey: generationKeyOf('c-k3v9x0qa/2/1766745000000'), ballot: 2 ** 40 + 1026 };
   expect(Buffer.from(encodeBarrier(barrier))).toEqual(Buffer.from(emptyTransaction(0, barrier)));
   expect(decodeBarrier(encodeBarrier(barrier))).toEqual(barrier);

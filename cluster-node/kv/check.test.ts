@@ -62,14 +62,14 @@ test('a lease may last nine billion seconds', () => {
   expect([9_000_000_000n, 9_000_000_001n].map(check)).toEqual([null, etcdErrors.leaseTtlTooLarge]);
 });
 
-test('an operation is large as soon as it exceeds a default limit', () => {
+test('an operation counts as large once it exceeds the default size, operation or depth limit', () => {
   const put: KvOperation = { kind: 'put', request: pb.PutRequest.create() };
   expect([0, 1].map((more) => isLargeOperation(put, DEFAULT_MAX_REQUEST_BYTES + more))).toEqual([false, true]);
   expect([128, 129].map((count) => isLargeOperation(txn({ success: reads(count) }), 0))).toEqual([false, true]);
   expect([49, 50].map((count) => isLargeOperation(txn({ success: levels(count) }), 0))).toEqual([false, true]);
 });
 
-test('administrative entries are executed or refused, and decide who may write afterwards', () => {
+test('auth enable fails without root, and once it succeeds a write without a user is refused', () => {
   const machine = new KeyValueMachine();
   const change = (request: AdminChange) => run(machine, { kind: 'admin', request });
   expect(change({ verb: 'auth enable' })).toMatchObject({ kind: 'error', error: { code: expect.any(Number) } });

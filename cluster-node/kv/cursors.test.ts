@@ -7,7 +7,7 @@ import type { KeyTextRange } from './range-index.ts';
 const names = (members: Iterable<KeyTextRange>) => Array.from(members, ({ from }) => from).sort();
 const member = (at: number): KeyTextRange => ({ from: `k${at}`, end: null });
 
-test.for([1, 2])('members at one revision share one cursor, which stops at the next (seed %i)', (seed) => {
+test.for([1, 2])('watchers at one revision share a cursor, which stops at the next (seed %i)', (seed) => {
   const [random, cursors] = [new Random(seed), new WatchCursors<KeyTextRange>()];
   const members = times(10, member);
   const positions = new Map<KeyTextRange, number>();
@@ -35,13 +35,13 @@ test.for([1, 2])('members at one revision share one cursor, which stops at the n
   expect([cursors.pick(), cursors.pick()]).toEqual([undefined, undefined]);
 });
 
-test('the oldest cursor is picked every second time, and the others in rotation', () => {
+test('the oldest watch cursor is picked every second time, and the others in rotation', () => {
   const cursors = new WatchCursors<KeyTextRange>();
   for (const revision of [30, 10, 20]) cursors.add(member(revision), revision);
   expect(times(8, () => cursors.pick()?.next)).toEqual([10, 30, 10, 20, 10, 30, 10, 20]);
 });
 
-test.for([10, 20])('merging two cursors keeps the cursor with more members, here at revision %i', (crowded) => {
+test.for([10, 20])('merging two watch cursors keeps the one with more watchers, here at revision %i', (crowded) => {
   const cursors = new WatchCursors<KeyTextRange>();
   [10, 20, crowded].forEach((revision, at) => cursors.add(member(at), revision));
   const behind = cursors.pick() as WatchCursor<KeyTextRange>;
@@ -49,7 +49,7 @@ test.for([10, 20])('merging two cursors keeps the cursor with more members, here
   expect(cursors.pick() === behind).toBe(crowded === 10);
 });
 
-test('advancing a cursor that all members have left does not disturb a new cursor at its revision', () => {
+test('advancing a cursor that all watchers have left does not disturb a new cursor at its revision', () => {
   const [cursors, leaving] = [new WatchCursors<KeyTextRange>(), member(0)];
   cursors.add(leaving, 10);
   const abandoned = cursors.pick() as WatchCursor<KeyTextRange>;

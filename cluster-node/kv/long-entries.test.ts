@@ -83,7 +83,7 @@ describe.for<[string, KvOperation]>([
   });
 });
 
-test('a watcher is not up to date while it lacks the first lease of an unfinished expiry', () => {
+test('a watcher is not up to date until it has the deletions of the first lease of an unfinished expiry', () => {
   const machine = filled();
   const small = { id: 8n, renewedAt: machine.appliedUpTo + 1 };
   machine.apply(...entryOf(machine, { kind: 'leaseGrant', request: { ID: small.id, TTL: 60n } }));
@@ -100,7 +100,7 @@ test('a watcher is not up to date while it lacks the first lease of an unfinishe
   expect([reported, watches.isUpToDate(watcher)]).toEqual([['k-small'], true]);
 });
 
-test('a transaction of many short ranges takes a step for each', () => {
+test('a transaction of many short ranges takes at least one step for each range', () => {
   const machine = filled();
   const short = pb.RangeRequest.create({ key: Buffer.from('k10'), rangeEnd: Buffer.from('k11') });
   const ranges = Array.from({ length: 20 }, () => ({ $case: 'requestRange', value: short }) as const);

@@ -79,13 +79,13 @@ test.for(transactions)('a read-only transaction runs in short steps: %s', ([, re
   reading.close();
 });
 
-test('the check for too much work takes short steps', () => {
+test("the check of a transaction's cost runs in short steps", () => {
   const over = (ranges: number) => txnOf({ success: [put, ...times(ranges, () => read(all))] });
   expect(inShortSteps(shared.checkWork(over(5)))).toBeNull();
   expect(inShortSteps(shared.checkWork(over(20)))?.message).toContain('the same keys too many times');
 });
 
-test('a comparison fails at the last of many keys', () => {
+test('a range comparison fails if only the last of many keys violates it', () => {
   const machine = filled(2 * KEYS_PER_WORK_STEP);
   write(machine, keyOf(2 * KEYS_PER_WORK_STEP - 1));
   const request = txnOf({ compare: [isNew(all)], success: [put] });

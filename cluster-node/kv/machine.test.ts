@@ -299,7 +299,7 @@ describe('put', () => {
   });
 });
 
-describe('the log', () => {
+describe('applying log entries', () => {
   const command = (sequence: number, key: string, acknowledgedBelow = 0) =>
     encodeCommand(
       { request: { origin: 3, boot: 2 ** 48 - 1, sequence }, acknowledgedBelow },

@@ -7,7 +7,7 @@ function entriesIn(map: OrderedMap<string>, from: string, end: string | null): s
   return entries;
 }
 
-test('keeps thousands of keys in order through additions and deletions', () => {
+test('an ordered map keeps thousands of keys in order through additions and deletions', () => {
   const map = new OrderedMap<string>();
   const model = new Map<string, string>();
   let wrong = 0;

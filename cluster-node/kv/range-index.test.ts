@@ -5,7 +5,7 @@ import { KeyRangeIndex, type KeyTextRange } from './range-index.ts';
 const contains = ({ from, end }: KeyTextRange, key: string) =>
   end === from ? key === from : key >= from && (end === null || key < end);
 
-test.each([1, 2, 3])('finds exactly the ranges that contain a key (seed %i)', (seed) => {
+test.each([1, 2, 3])('the range index finds exactly the ranges that contain a key (seed %i)', (seed) => {
   const random = new Random(seed);
   const key = () =>
     Array.from({ length: random.integer(1, 3) }, () => random.pick(['\0', 'a', 'b', 'c', '\xff'])).join('');

@@ -9,7 +9,7 @@ const keyOf = (at: number) => Buffer.from(`k${String(at).padStart(5, '0')}`);
 const read = (store: MvccStore, request: Partial<RangeRequest>) =>
   runToCompletion(selectRange(store, RangeRequest.create(request), { now: store.visibleRevision }));
 
-test.each([1, 2, 3])('counts what a full read finds, at any revision and through compactions (seed %i)', (seed) => {
+test.each([1, 2, 3])('a range count matches a full read at any revision, across compactions (seed %i)', (seed) => {
   const [store, random] = [new MvccStore(), new Random(seed)];
   for (let step = 0; step < 400; step++) {
     const first = random.integer(0, 6000);

@@ -4,7 +4,7 @@ import { times } from './machine-under-test.ts';
 import { RevisionIndex } from './revision-index.ts';
 import { VersionStore } from './versions.ts';
 
-test.for([1, 2, 3])('finds what a sorted list has, across pages and gaps (seed %i)', (seed) => {
+test.for([1, 2, 3])('the revision index matches a sorted list, across pages and gaps (seed %i)', (seed) => {
   const [random, versions] = [new Random(seed), new VersionStore()];
   const index = new RevisionIndex(versions);
   const anyRevision = () => 1024 * random.pick([1, 2, 5, 6]) + random.pick([-2, -1, 0, 1, 2, 500]);
@@ -46,7 +46,7 @@ test.for([1, 2, 3])('finds what a sorted list has, across pages and gaps (seed %
   }
 });
 
-test('sorts a page once, and only if it is needed and its changes came out of order', () => {
+test('the revision index sorts a page once, and only if it is needed and its changes came out of order', () => {
   const versions = new VersionStore();
   const index = new RevisionIndex(versions);
   for (const revision of [5, 5, 6, 2000, 1999, 1998]) index.add(revision, versions.addDeletion(revision));
@@ -57,7 +57,7 @@ test('sorts a page once, and only if it is needed and its changes came out of or
   expect([index.count(7, 9, 9), visits.mock.calls]).toEqual([0, []]);
 });
 
-test('refuses to replace a change that it does not have', () => {
+test('the revision index refuses to replace a change that it does not have', () => {
   const versions = new VersionStore();
   const index = new RevisionIndex(versions);
   index.add(5, versions.addDeletion(5));

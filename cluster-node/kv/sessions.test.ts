@@ -55,7 +55,7 @@ test('the least recently used boot is forgotten only beyond the limit', () => {
   expect([boots().length, boots()[0], ...boots().slice(-2)]).toEqual([MAX_BOOTS_PER_ORIGIN, 3, 1, 999]);
 });
 
-test.for([1, 2])('admits each request once and stores only unfinished ones, across restores (seed %i)', (seed) => {
+test.for([1, 2])('the session table admits a request once and stores only unfinished ones (seed %i)', (seed) => {
   const random = new Random(seed);
   const origins = [1, 2, 10].map((origin) => ({ origin, boot: 7, floor: 0, applied: new Float64Array() }));
   let sessions = new ClientSessions();

@@ -52,7 +52,7 @@ test('very large entries get a snapshot whenever the log has grown by 256 MiB, o
   expect(afterLargeEntries((slot) => 10 * slot + 1)).toEqual([1024]);
 });
 
-test('a node that starts from one of those snapshots takes the same ones as the others', () => {
+test('a node that starts from an extra snapshot takes its later snapshots at the same slots as the others', () => {
   expect(afterLargeEntries(() => 20, 52)).toEqual(afterLargeEntries(() => 20));
 });
 

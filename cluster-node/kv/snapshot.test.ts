@@ -282,7 +282,7 @@ describe('a snapshot view', () => {
   });
 });
 
-describe('damage', () => {
+describe('a damaged snapshot', () => {
   async function sample(): Promise<Buffer> {
     const history = new History(99);
     const machine = new KeyValueMachine(rule);

@@ -61,7 +61,7 @@ test('a read with a limit keeps one more version than it returns, and stops ther
   expect(kept).toEqual([1024, 477]);
 });
 
-test('counting keys that have changed since the revision takes steps', () => {
+test('counting keys that have changed since the requested revision is split into steps', () => {
   const store = filled();
   runToCompletion(store.deleteRange(all));
   store.commit();
@@ -70,7 +70,7 @@ test('counting keys that have changed since the revision takes steps', () => {
   expect(pauses).toBeGreaterThan(KEYS / 1024);
 });
 
-test('a deletion pauses after 1,024 keys, deleted ones too, or after a mebibyte', () => {
+test('a range deletion yields after 1,024 keys, including deleted keys, or after 1 MiB', () => {
   const store = filled(2500);
   expect(counted(store.deleteRange(all))).toEqual({ pauses: 2, result: 2500 });
   store.resume();
@@ -78,7 +78,7 @@ test('a deletion pauses after 1,024 keys, deleted ones too, or after a mebibyte'
   expect(counted(filled(10, Buffer.alloc(2 ** 18)).deleteRange(all))).toEqual({ pauses: 2, result: 10 });
 });
 
-test('the end of a lease pauses while it collects, sorts and deletes the keys', () => {
+test('ending a lease yields between steps while it collects, sorts and deletes the keys', () => {
   expect(counted(filled(2048).endLease(1n)).pauses).toBe(2 + 3 + 2);
 });
 
@@ -89,11 +89,11 @@ test.for<[string, number, pb.RequestOp]>([
   ['a read of a range', 2, op.range(all)],
   ['a read of the past', 2, op.range({ ...span('a'), revision: 1n })],
   ['a deletion of a range', 2, op.delete(all)],
-])('a transaction with %s pauses %i times', ([, pauses, operation]) => {
+])('a transaction with %s yields between steps %i times', ([, pauses, operation]) => {
   expect(counted(execute(filled(3), [operation])).pauses).toBe(pauses);
 });
 
-test('compares pause by the number of keys, of ranges and of compared bytes', () => {
+test('comparisons yield according to the number of keys, of ranges and of compared bytes', () => {
   const { VALUE, MOD } = pb.Compare_CompareTarget;
   const pauses = (store: MvccStore, parts: Partial<pb.Compare>, count = 1) => {
     const compare = times(count, () =>
@@ -106,7 +106,7 @@ test('compares pause by the number of keys, of ranges and of compared bytes', ()
   expect([pauses(filled(), {}), pauses(large, span(keyOf(0)), 1000)]).toEqual([2, 2]);
 });
 
-test('the check for too much work pauses in long histories', () => {
+test("the check of a transaction's cost yields while it walks long key histories", () => {
   const store = new MvccStore();
   for (let version = 0; version < KEYS_PER_WORK_STEP; version++) {
     store.put({ key: bytes('h'), value: bytes(''), lease: 0n });

@@ -38,7 +38,7 @@ test.for<[string, number, pb.RequestOp]>([
   ['an old version of a key', 100, op.range({ ...span('h'), revision: 400n })],
   ['a key before it existed', 20 * 498, op.range({ ...span('h'), revision: 1n, sortTarget: VALUE })],
   ["a range over the transaction's own puts", 300, op.range(span('p', 'q'))],
-])('%s counts as %i visits', ([, visits, scan]) => {
+])('in the cost of a transaction, %s counts as %i visits', ([, visits, scan]) => {
   const machine = filled();
   const repeated = (count: number) =>
     check(machine, { success: [...puts, ...free], failure: times(count, () => scan) });
@@ -46,13 +46,13 @@ test.for<[string, number, pb.RequestOp]>([
   expect([fitting, fitting + 1].map(repeated)).toEqual([undefined, grpcCode.invalidArgument]);
 });
 
-test('only the compares of a read-only transaction count', () => {
+test('only the compares count towards the cost limit of a read-only transaction', () => {
   const machine = filled();
   expect(check(machine, { success: times(600, () => op.range(many)) })).toBeUndefined();
   expect(check(machine, { compare: times(600, () => pb.Compare.create(many)) })).toBe(grpcCode.invalidArgument);
 });
 
-test('four ranges are allowed without counting their keys, unless a range is sorted', () => {
+test('a transaction with four ranges passes the cost check without a key count, unless a range is sorted', () => {
   const machine = new KeyValueMachine();
   run(machine, batch(times(7000, (at) => op.put(`k${at}`))));
   const unsorted = txnOf({ success: [op.put('a'), ...times(4, () => op.range(many))] });

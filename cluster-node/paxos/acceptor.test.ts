@@ -12,7 +12,7 @@ import {
 } from '../programs/simulator/under-test/lone-core.ts';
 
 describe('a promise', () => {
-  it('waits for its record, also when the prepare is repeated', () => {
+  it('is sent only once its record is durable, also when the prepare is repeated', () => {
     const node = new LoneCore();
     expect(node.prepare(MID).records).toEqual([{ kind: 'promised', ballot: MID }]);
     expect(node.prepare(MID).all).toMatchObject([{ to: 3, message: { kind: 'promise' }, afterDurable: 1 }]);
@@ -74,7 +74,7 @@ describe('a promise', () => {
     { decidedUpTo: 20, fromSlot: 10, first: 21 },
     { decidedUpTo: 20, fromSlot: 25, first: 25 },
   ])(
-    'from slot $fromSlot, with slots 11 to $decidedUpTo decided in memory, begins at $first',
+    'from slot $fromSlot, with slots 11 to $decidedUpTo decided in memory, reports entries from slot $first',
     ({ first, ...slots }) => {
       const node = new LoneCore({ decidedUpTo: 10 });
       node.accept(LOW, entries(11, 300, LOW), slots.decidedUpTo);
@@ -104,7 +104,7 @@ describe('an acceptance', () => {
     expect(node.accept(MID, [entry(1, MID, 'other'), entry(2, MID)]).written).toEqual(['v2']);
   });
 
-  it('makes room by the decisions in the same message', () => {
+  it('counts the decisions in the same message before it applies the limit of undecided slots', () => {
     const node = new LoneCore({}, { maxUndecidedSlots: 1 });
     node.accept(LOW, entries(1, 3, LOW));
     expect(node.accept(LOW, entries(3, 7, LOW), 2).written).toEqual(['v4', 'v5', 'v6']);
@@ -118,7 +118,7 @@ describe('an acknowledgement', () => {
     return replies.find(({ afterDurable }) => afterDurable === 0)?.durableUpTo;
   }
 
-  it('waits for the last record that it counts, and is sent once', () => {
+  it('is sent once, after the last record that it covers is durable', () => {
     const node = new LoneCore();
     expect(node.accept(LOW, entries(1, 2, LOW)).sent('accepted')).toMatchObject([
       { to: 2, ballot: LOW, durableUpTo: 2, receivedUpTo: 2, afterDurable: 3 },
@@ -135,7 +135,7 @@ describe('an acknowledgement', () => {
     }
   });
 
-  it.for([0, 4])('starts from zero under a new ballot, with %i records of the old one durable', (synced) => {
+  it.for([0, 4])('starts from zero under a new ballot, with %i records of the old ballot durable', (synced) => {
     const node = new LoneCore();
     node.accept(LOW, entries(1, 3, LOW));
     node.sync(synced);
@@ -161,7 +161,7 @@ describe('an acknowledgement', () => {
     expect(node.accept(MID, [entry(2, MID)]).sent('accepted')).toMatchObject([{ durableUpTo: 3 }]);
   });
 
-  it('counts what was on disk at the start', () => {
+  it('covers the entries that were on disk at the start', () => {
     expect(durableAt(new LoneCore({ accepted: entries(1, 2, LOW) }))).toBe(2);
   });
 

@@ -38,7 +38,7 @@ it.each([
   { link: 'a distant, fast link', roundTripsMs: [110, 110, 110], tookMs: 130, size: 1024 },
   { link: 'a near link with a queue', roundTripsMs: [1, 110, 110], tookMs: 130, size: 64 },
   { link: 'a distant, slow link', roundTripsMs: [110, 110, 110], tookMs: 190, size: 64 },
-])('sends answers of $size KiB over $link', ({ roundTripsMs, tookMs, size }) => {
+])('catch-up responses settle at $size KiB over $link', ({ roundTripsMs, tookMs, size }) => {
   expect(sizeAfter(roundTripsMs, tookMs)).toBe(size);
 });
 
@@ -46,7 +46,7 @@ it.each([
   { member: 'is busy', unansweredMs: 0, slots: [1, 2, 3], size: 256 },
   { member: 'sends heartbeats but receives none', unansweredMs: 120, slots: [1, 2, 3], size: 64 },
   { member: 'repeats its request', unansweredMs: 0, slots: [1, 1, 1], size: 64 },
-])('sends answers of $size KiB to a late member that $member', ({ unansweredMs, slots, size }) => {
+])('catch-up responses are $size KiB for a late member that $member', ({ unansweredMs, slots, size }) => {
   const peer = { latencyMs: 1, repliedAtMs: 0, heartbeatAtMs: unansweredMs } as PeerState;
   const sizes = new PeerResponseSizeLimiter(
     { maxBatchBytes: 1024, heartbeatMs: HEARTBEAT_MS, peers: { get: () => peer } },

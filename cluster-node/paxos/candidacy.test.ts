@@ -79,7 +79,7 @@ describe('a candidate', () => {
     expect(candidate().promise(2, { entries: reported }).written.slice(1)).toEqual(rest);
   });
 
-  it('first learns all that the most advanced reporter has decided', () => {
+  it('learns all slots that the most advanced acceptor has decided before it leads', () => {
     const node = candidate({}, FIVE);
     node.promise(2, { decidedUpTo: 2 });
     expect(node.promise(3, { decidedUpTo: 1 }).sent('catchUpRequest')).toMatchObject([{ to: 2, fromSlot: 1 }]);
@@ -89,12 +89,12 @@ describe('a candidate', () => {
     expect(node.status.role).toBe('leader');
   });
 
-  it('learns only the decided part of a report', () => {
+  it('learns only those entries of a promise that the acceptor has decided', () => {
     expect(candidate().promise(2, { entries: entries(1, 3, LOW), decidedUpTo: 2 }).delivered).toEqual(['v1', 'v2']);
   });
 });
 
-describe('a report in pages', () => {
+describe('a promise that arrives in pages', () => {
   const page = (slot: number) => ({ fromSlot: slot, entries: [entry(slot, LOW)], last: slot === 3, page: slot - 1 });
 
   it.for([[[2, 3]], [[1, 3]], [[2, 1, 3]], [[1, 1, 3]]])('is incomplete after the pages %j', ([slots = []]) => {
@@ -120,7 +120,7 @@ describe('a report in pages', () => {
   it.for([
     [1, 0],
     [0, 1],
-  ])('keeps the highest decided slot of its pages, %i and %i', ([first = 0, second = 0]) => {
+  ])('keeps the node a candidate if either page reports a decided slot (%i and %i)', ([first = 0, second = 0]) => {
     const node = candidate();
     node.promise(2, { ...page(2), fromSlot: 1, decidedUpTo: first });
     node.promise(2, { ...page(3), decidedUpTo: second });
@@ -141,7 +141,7 @@ describe('a report in pages', () => {
     expect(node.run(10).sent('prepare', 2)).toMatchObject([{ fromSlot: 3 }]);
   });
 
-  it('keeps the members that have finished from campaigning', () => {
+  it('makes the candidate repeat its prepare to members that have answered, so that they do not campaign', () => {
     const node = candidate({}, FIVE);
     node.promise(2);
     expect(node.run(100).sent('prepare', 2)).toEqual([]);
@@ -180,7 +180,7 @@ describe('a slot that a disk has lost', () => {
     { lost: MID, shown: MID, role: 'leader' },
     { lost: LOW, shown: MID, role: 'leader' },
     { lost: null, shown: MID, role: 'candidate' },
-  ])('under ballot $lost, with a copy under ballot $shown, leaves the node a $role', ({ lost, shown, role }) => {
+  ])('under ballot $lost, with a copy under ballot $shown, leaves the candidate a $role', ({ lost, shown, role }) => {
     const [faulty, copy] = [[{ slot: 1, ballot: lost }], [entry(1, shown)]];
     const [damaged, intact] = [candidate({ faulty }), candidate({ accepted: copy })];
     damaged.promise(2, { entries: copy });
@@ -197,7 +197,7 @@ describe('a slot that a disk has lost', () => {
     expect(node.status).toMatchObject({ role: 'leader', behind: null });
   });
 
-  it('blocks if a small phase 2 quorum may have chosen it', () => {
+  it('blocks the election if a small phase 2 quorum may have chosen it', () => {
     const node = candidate({}, { configuration: { ...voters(3), quorumSizes: { phase1: 3, phase2: 1 } } });
     node.promise(2, { faulty: [{ slot: 1, ballot: LOW }] });
     node.promise(3);
@@ -216,7 +216,7 @@ describe('a slot that a disk has lost', () => {
     expect(node.status.role).toBe(role);
   });
 
-  it('blocks above the last reported entry', () => {
+  it('blocks the election even if it is above the last reported entry', () => {
     const node = candidate();
     node.promise(2, { entries: [entry(1, LOW)], faulty: [{ slot: 2, ballot: LOW }] });
     expect(node.status.role).toBe('candidate');
@@ -241,7 +241,7 @@ describe('a slot that a disk has lost', () => {
   });
 });
 
-it('uses its own copy of a reported entry without reading the other', () => {
+it('a candidate uses its own copy of a reported entry, and ignores a corrupt value in the promise', () => {
   const node = candidate({ accepted: [entry(1, LOW)] });
   expect(node.promise(2, { entries: [{ ...entry(1, LOW), value: Buffer.from('corrupt') }] }).written).toEqual([
     'v1',

@@ -35,7 +35,7 @@ describe('the wait before a campaign', () => {
     expect(setUp().waitMs(state)).toBe(ms);
   });
 
-  it('never ends without a quorum, or while a voter follows another leader', () => {
+  it('does not end without a quorum, or while a voter follows another leader', () => {
     expect([3, 1].map((believedLeader) => setUp().waitMs({}, { believedLeader }))).toEqual([undefined, 10]);
     const { election, out, waitMs } = setUp();
     election.failed();
@@ -67,7 +67,7 @@ describe('the wait before a campaign', () => {
     [LOW, 5, 900, 1375],
     [MID, 5, 100, 625],
   ] as const)(
-    'after a second prepare (ballot %i, slot %i, %i ms later) is %i ms',
+    "after a rival's second prepare (ballot %i, slot %i, %i ms later) is %i ms",
     ([ballot, fromSlot, laterMs, ms]) => {
       const { election, out, waitMs } = setUp();
       election.onPrepare({ kind: 'prepare', ballot: LOW, fromSlot: 1, configId: 1 });
@@ -142,7 +142,7 @@ describe('a follower', () => {
     }
   });
 
-  it('routes to its leader, else to a peer that leads, else through each relay in turn', () => {
+  it('forwards requests to its leader, else to a peer that leads, else through each relay in turn', () => {
     const { election, connect, hear } = setUp();
     const routes = () => [0, 1].map((attempt) => election.route(0, attempt));
     hear(2, { believedLeader: 2 });

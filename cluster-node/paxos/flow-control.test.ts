@@ -11,7 +11,7 @@ it.for([
   { latencyMs: 80, inTimeMs: 130 },
   { latencyMs: 900, inTimeMs: 200 },
 ])(
-  'doubles an answer if the next part is requested within $inTimeMs ms at a latency of $latencyMs ms',
+  'a catch-up response doubles if the next is requested within $inTimeMs ms at a latency of $latencyMs ms',
   ({ latencyMs, inTimeMs }) => {
     const { peers, hear } = coreParts();
     hear(2).latencyMs = latencyMs;
@@ -23,7 +23,7 @@ it.for([
   },
 );
 
-it('resizes a send window that was at least half full, and halves it after a loss', () => {
+it('a send window is resized only if it was at least half full, and is halved after a loss', () => {
   const window = new SendWindow(LIMITS);
   for (const [bytes, atMs, tookMs, room] of [
     [8191, 0, 0, 16_384],

@@ -18,12 +18,12 @@ function idleLeader() {
     step({ kind: 'propose', request: { origin, boot: 1, sequence }, value: Buffer.from(`v${sequence}`) }, isGathering);
 }
 
-test('proposals that arrive together leave in one batch', () => {
+test('proposals that arrive together are sent in one batch', () => {
   const propose = idleLeader();
   expect([propose(1, true), propose(2, true), propose(3, false)]).toEqual([[], [], [3, 3]]);
 });
 
-test('the batch leaves although its last proposal is refused', () => {
+test('a batch is sent even if its last proposal is refused', () => {
   const propose = idleLeader();
   for (const sequence of [1, 2, 3]) propose(sequence, true);
   expect(propose(4, false)).toEqual([3, 3]);

@@ -20,7 +20,7 @@ it.for([
   expect(leaderHandoverReason(own, other)).toBe(reason);
 });
 
-it('expects an election to wait for the slowest disk of the fastest connected quorum', () => {
+it('an election is expected to wait for the slowest disk of the fastest connected quorum', () => {
   const parts = coreParts({ configuration: voters(5) });
   const comparison = new VoterHealthComparison(parts);
   comparison.own = health(300);
@@ -36,7 +36,7 @@ it('expects an election to wait for the slowest disk of the fastest connected qu
 it.for([
   { own: health(999), rounds: [20, 420] },
   { own: FULL, rounds: range(0, 10).map((at) => 1 + 40 * at) },
-])('hands over to the fastest connected voter in the rounds $rounds', ({ own, rounds }) => {
+])('an impaired leader hands over to the fastest connected voter in the rounds $rounds', ({ own, rounds }) => {
   const members = [...voters(6).members, { ...exampleMember(7), role: 'learner' } as const];
   const parts = coreParts({ configuration: { ...voters(7), members } });
   const comparison = new VoterHealthComparison(parts);

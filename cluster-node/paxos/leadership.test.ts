@@ -89,7 +89,7 @@ describe('a leader decides a slot', () => {
     expect(notified(5)).toEqual([2, 3]);
   });
 
-  it('and otherwise tells the origin at once, the others with the next tick', () => {
+  it('and, if other slots are undecided, tells the origin at once and the others at the next tick', () => {
     const node = establishedLeader();
     node.hear(3, { kind: 'forward', request: requestId(1, 3), value: Buffer.from('x'), hops: 0 });
     node.sync();
@@ -104,7 +104,7 @@ describe('a leader decides a slot', () => {
   });
 });
 
-describe('batches', () => {
+describe("a leader's batches", () => {
   it('are sent once per sync, within their size limit, with recovered entries first', () => {
     const node = new LoneCore({ accepted: entries(1, 5, LOW) }, { maxBatchBytes: 4 }).lead();
     for (const sequence of [1, 2, 3]) expect(node.propose(sequence).written).toEqual([]);

@@ -18,7 +18,7 @@ describe('a decision notice', () => {
     [LOW, []],
     [MID, ['v1', 'v2']],
     [HIGH, []],
-  ] as const)('of ballot %i proves only the entries of that ballot', ([ballot, delivered]) => {
+  ] as const)('of ballot %i decides only the entries accepted under that ballot', ([ballot, delivered]) => {
     const node = new LoneCore({ accepted: entries(1, 3, MID) });
     expect(node.hear(2, leading(ballot, 2)).delivered).toEqual(delivered);
   });
@@ -170,7 +170,7 @@ describe('a snapshot', () => {
   });
 });
 
-it('keeps asking the only peer that is ahead, although it has failed', () => {
+it('a lagging node keeps asking the only peer that is ahead, although that peer sent no entries', () => {
   const node = new LoneCore();
   node.run(10, [2], leading(LOW, 5));
   node.catchUp(2, [], { decidedUpTo: 5 });

@@ -35,7 +35,7 @@ function campaign() {
 
 const reports = (cluster: DiskCluster, member: number): PromiseMessage[] => cluster.messagesOf(member, 'promise');
 
-describe('a long report', () => {
+describe('a promise of many pages', () => {
   it('sends each page once, and the new leader decides all reported slots', () => {
     const { cluster, others } = backlog();
     const before = others.map((member) => reports(cluster, member).length);

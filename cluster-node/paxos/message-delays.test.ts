@@ -37,7 +37,7 @@ describe('the number of one-way delays', () => {
       watched: [FOLLOWER],
       delays: [1, 2, 3],
     },
-  ])('of $of is $delays', ({ ms, watched = [], delays }) => {
+  ])('of $of is $delays with 3 voters, 5 voters, and 0.8.0', ({ ms, watched = [], delays }) => {
     const layouts = [{ voters: 3 }, { voters: 5 }, { voters: 3, old: ALL }];
     expect(layouts.map((layout) => ms(new DistantCluster({ ...layout, watched })) / ONE_WAY_MS)).toEqual(delays);
   });
@@ -108,7 +108,7 @@ it('a busy follower that polls only its near leader waits for no disk if another
 });
 
 describe('a leader', () => {
-  it('invites only the members that somebody waits on', () => {
+  it('invites to the vote exchange only the members at which a client waits', () => {
     const cluster = new DistantCluster({ voters: 5, watched: [THIRD] });
     cluster.writeMs(FOLLOWER);
     expect(inviteesOf(cluster)).toEqual(new Set([FOLLOWER, THIRD]));
@@ -116,13 +116,13 @@ describe('a leader', () => {
     expect(sent.filter(({ to, message }) => message.kind === 'accepted' && to > THIRD)).toEqual([]);
   });
 
-  it('invites nobody on one machine', () => {
+  it('invites no member to the vote exchange if there is no network delay', () => {
     const cluster = new DistantCluster({ voters: 3, watched: ALL, oneWayMs: () => 0 });
     cluster.writeMs(FOLLOWER);
     expect(inviteesOf(cluster)).toEqual(new Set());
   });
 
-  it('invites near members only to a lone write', () => {
+  it('invites near members to the vote exchange only for a write that is alone in flight', () => {
     const cluster = new DistantCluster({ voters: 3, oneWayMs: () => 1 });
     for (let count = 0; count < 3; count++) cluster.write(LEADER);
     cluster.writeMs(THIRD);

@@ -14,7 +14,7 @@ import {
 const members = (peers: readonly { member: number }[]) => peers.map(({ member }) => member);
 
 describe('a peer', () => {
-  it('is connected for one timeout after a heartbeat and a reply, without the stalls of this node', () => {
+  it("counts as connected for one timeout after a heartbeat and a reply, excluding this node's stalls", () => {
     const { peers, out, hear, reply } = coreParts();
     hear(2);
     reply(3);
@@ -33,7 +33,7 @@ describe('a peer', () => {
   it.for([
     [3, 1, true],
     [1, 3, false],
-  ] as const)('alone is too few for quorums of %i and %i', ([phase1, phase2, canDecide]) => {
+  ] as const)('and this node are no connected quorum with the sizes %i and %i', ([phase1, phase2, canDecide]) => {
     const { peers, connect } = coreParts({ configuration: { ...voters(3), quorumSizes: { phase1, phase2 } } });
     connect(2);
     expect([peers.isQuorumConnected(1000), peers.canDecide(1000)]).toEqual([false, canDecide]);
@@ -70,7 +70,7 @@ describe('a peer', () => {
     },
   );
 
-  it('is a source for catch-up if it answers, or is a stranger that is heard', () => {
+  it('is a source for catch-up if it answers heartbeats, or is a non-member that sends them', () => {
     const { peers, connect, hear } = coreParts();
     hear(2, { decidedUpTo: 9 });
     connect(3, { decidedUpTo: 5 });
@@ -84,7 +84,7 @@ describe('a peer', () => {
     ]);
   });
 
-  it('appears in the status', () => {
+  it('appears in the status with its last contact, round trip, decided slot and disk state', () => {
     const node = new LoneCore();
     node.hear(2, heartbeat({ decidedUpTo: 4, health: { ...HEALTHY, isDiskFull: true } }));
     node.nowMs += 30;
@@ -95,7 +95,7 @@ describe('a peer', () => {
   });
 });
 
-describe('strangers', () => {
+describe('nodes outside the configuration', () => {
   it('get heartbeats while they are heard and in another configuration', () => {
     const { peers, membership, hear } = coreParts();
     hear(3);
@@ -118,7 +118,7 @@ describe('strangers', () => {
   });
 });
 
-describe('the reason for lagging', () => {
+describe("the status text that explains a node's lag", () => {
   it('is given after ten rounds without progress', () => {
     const node = new LoneCore({ decidedUpTo: 2 });
     const behindAfter = (ms: number, decidedUpTo = 5) => {

@@ -36,7 +36,7 @@ describe.for(['campaign', 'lead'] as const)('a node that has begun to %s', (begi
     expect(node.campaign().ballot).toBe(ballotOf(10, 1));
   });
 
-  it('ignores strangers, its own ballot, and messages about an earlier ballot', () => {
+  it('ignores non-members, its own ballot, and messages about an earlier ballot', () => {
     const node = new LoneCore({ promised: MID })[begin]();
     const { role, promised, believedLeader } = node.status;
     node.hear(9, nack(promised, HIGH));
@@ -66,7 +66,7 @@ describe.for(['campaign', 'lead'] as const)('a node that has begun to %s', (begi
     expect(node.status.role).toBe(begin === 'lead' ? 'candidate' : 'follower');
   });
 
-  it('does not blame the others for its own stall', () => {
+  it('does not count its own stall towards its timeout', () => {
     const node = new LoneCore()[begin]();
     node.nowMs += 5000;
     node.run(400);
@@ -115,7 +115,7 @@ describe('a campaign', () => {
 });
 
 describe('a change of members', () => {
-  it('waits for the slots of earlier leaders, for a transfer, and for another change', () => {
+  it('is refused as busy during the recovery of earlier slots, a transfer, or another change', () => {
     const [recovering, transferring, changing] = [
       new LoneCore({ accepted: [entry(1, LOW)] }).lead(),
       new LoneCore().lead(),
@@ -154,7 +154,7 @@ describe('a change of members', () => {
   });
 });
 
-describe('a transfer', () => {
+describe('a leadership transfer', () => {
   it('is refused for a target that cannot take over, and during another transfer', () => {
     const node = new LoneCore({}, { configuration: voters(5) }).lead();
     node.run(500, [2, 3, 9]);

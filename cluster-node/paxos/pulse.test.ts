@@ -36,7 +36,7 @@ describe('heartbeat rounds', () => {
     expect([peers.roundMs, rounds(1)]).toEqual([50, 50]);
   });
 
-  it.for([{ answering: [2] }, { leader: 0 }, { lateMs: 76 }])('speed up after a round with %j', (trouble) => {
+  it.for([{ answering: [2] }, { leader: 0 }, { lateMs: 76 }])('speed up again after a round with %j', (trouble) => {
     const { rounds } = setUp();
     expect([rounds(60), rounds(1, trouble)]).toEqual([100, 50]);
   });
@@ -72,7 +72,7 @@ describe('heartbeat rounds', () => {
     expect([rounds(1, { answering: [2] }), rounds(5, { answering: [2] })]).toEqual([100, 50]);
   });
 
-  it("of an idle follower join the leader's, and wait only briefly for it", () => {
+  it("of an idle follower are aligned with the leader's, and wait only briefly for it", () => {
     const { rounds, pulse, out } = setUp();
     const joins = () => [89, 90].map((ms) => pulse.joinsLeaderAt(out.nowMs + ms));
     rounds(60);

@@ -9,7 +9,7 @@ describe('quorums', () => {
     [4, 3],
     [5, 3],
     [7, 4],
-  ])('of %i members need %i', (count, needed) => {
+  ])('of %i members need %i members', (count, needed) => {
     const members = Array.from({ length: count }, (_, at) => at + 1);
     const quorums = majorityQuorums(members);
     expect(quorums.phase1((member) => member <= needed)).toBe(true);
@@ -35,6 +35,6 @@ it.for([
   [4, 1],
   [1, 4],
   [1, 2],
-] as const)('refuses quorums of %i and %i of three members', ([phase1, phase2]) => {
+] as const)('quorum sizes of %i and %i are refused for three members', ([phase1, phase2]) => {
   expect(() => quorumsOfSize([1, 2, 3], phase1, phase2)).toThrow(RangeError);
 });

@@ -3,7 +3,7 @@ import { DistantCluster } from '../programs/simulator/under-test/distant-cluster
 
 const [LEADER, FOLLOWER] = [1, 2];
 
-it('a poll ignores the answer to a read with the same number from before a restart', () => {
+it('a follower that polls for a read ignores an answer with the same number from before its restart', () => {
   const cluster = new DistantCluster({ voters: 3 });
   const sequence = 1;
   cluster.read(FOLLOWER, sequence);

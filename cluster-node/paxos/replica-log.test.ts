@@ -89,7 +89,7 @@ describe('the log in memory', () => {
     expect(slotsIn(log)).toEqual([5, 6]);
   });
 
-  it('gives all entries above a snapshot for a new log file, or none while one is lost', () => {
+  it('returns all entries above a snapshot for a new log file, or none while a slot is lost', () => {
     const node = new LoneCore({ accepted: entries(1, 3, LOW), faulty: [{ slot: 4, ballot: LOW }] });
     expect(node.core.acceptedAbove(1)).toBeNull();
     node.accept(LOW, [entry(4, LOW)], 2);

@@ -5,7 +5,7 @@ const reserve = (node: LoneCore, sequence: number) => node.give({ kind: 'reserve
 const fill = (node: LoneCore, sequence: number) =>
   node.give({ kind: 'fill', request: requestId(sequence), value: Buffer.from(`r${sequence}`) });
 
-it('offers a slot when all earlier ones are applied, and lets no proposal pass', () => {
+it('a reservation gets its slot once all earlier slots are applied, and no proposal overtakes it', () => {
   const node = establishedLeader();
   node.propose(1);
   const waiting = [
@@ -29,11 +29,11 @@ it('offers a slot when all earlier ones are applied, and lets no proposal pass',
   ]);
 });
 
-it('is refused by a follower', () => {
+it('a follower refuses to reserve a slot', () => {
   expect(reserve(new LoneCore(), 1).of('refuse')).toMatchObject([{ reason: 'noLeader' }]);
 });
 
-it('never passes the value on to the next leader, whose state may differ', () => {
+it('a deposed leader never forwards a reserved value to the next leader, whose state may differ', () => {
   const node = establishedLeader();
   reserve(node, 1);
   expect(fill(node, 1).written).toEqual(['r1']);
@@ -45,7 +45,7 @@ it('never passes the value on to the next leader, whose state may differ', () =>
   expect([...deposed.sent('forward'), ...later.sent('forward')]).toEqual([]);
 });
 
-it('drops a value that was made under an earlier leadership', () => {
+it('a leader drops the value for a reservation from its earlier leadership', () => {
   const node = establishedLeader();
   reserve(node, 1);
   node.prepare(HIGH);

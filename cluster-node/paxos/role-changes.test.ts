@@ -74,7 +74,7 @@ describe('a candidate', () => {
     expect(node.status).toMatchObject({ role: 'follower', believedLeader: 9 });
   });
 
-  it('allows for the slow disks of its quorum', () => {
+  it('extends its campaign timeout for the slow disks of its quorum', () => {
     const node = new LoneCore().campaign();
     expect(node.run(880, [2, 3], { health: { ...HEALTHY, syncMs: 100 } }).events).toEqual([]);
     expect([node.status.role, node.core.extraPatienceMs]).toEqual(['candidate', 400]);
@@ -84,20 +84,20 @@ describe('a candidate', () => {
     [2, 4],
     [1, 1],
   ] as const)(
-    'with 2 undecided bytes and batches of %i bytes asks %i times in four heartbeats',
+    'with 2 undecided bytes and batches of %i bytes sends its prepare %i times in four heartbeats',
     ([maxBatchBytes, count]) => {
       const node = new LoneCore({ accepted: [entry(1, LOW)] }, { maxBatchBytes }).campaign();
       expect(node.run(200).sent('prepare', 2)).toHaveLength(count);
     },
   );
 
-  it('that could not catch up lets the others go first', () => {
+  it('that could not catch up lets the other nodes campaign first', () => {
     const node = new LoneCore().campaign();
     node.promise(2, { decidedUpTo: 9 });
     expect(node.run(990, [3]).events).toEqual([]);
   });
 
-  it('does not wait for what an incomplete report has decided', () => {
+  it('does not wait for the decided slots of an incomplete promise', () => {
     const node = new LoneCore().campaign();
     for (const member of [2, 9]) node.promise(member, { last: false, decidedUpTo: 9 });
     node.promise(3);
@@ -145,7 +145,7 @@ describe('a follower', () => {
   it.for([
     [LOW, 1],
     [HIGH, 0],
-  ] as const)('gives time only to a candidate that can win: ballot %i', ([ballot, campaigns]) => {
+  ] as const)('delays its campaign only for a candidate that can win: ballot %i', ([ballot, campaigns]) => {
     const node = new LoneCore({ promised: MID });
     node.prepare(ballot);
     expect(node.run(400, [2]).events).toHaveLength(campaigns);

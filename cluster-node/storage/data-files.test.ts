@@ -51,7 +51,7 @@ test('the loss of each small file is detected, and the file is rewritten', async
   expect(storage.files.isSmall(at(logSegmentPath(1)))).toBe(false);
 });
 
-test('only the mark and the segment in use may be modified', async () => {
+test('a modified file counts as lost, unless it is the sync mark or the segment in use', async () => {
   const { lost } = await running();
   utimesSync(at('superblock'), 1, 1);
   expect(await lost()).toEqual(['superblock']);
@@ -59,7 +59,7 @@ test('only the mark and the segment in use may be modified', async () => {
   expect(await lost()).toEqual(['superblock', logSegmentPath(1)]);
 });
 
-test('a segment in use that is shortened or overwritten is lost', async () => {
+test('a segment in use that is shortened or overwritten counts as lost', async () => {
   const { storage, lost } = await running();
   // No later head may land in the overwritten file.
   await storage.close();
@@ -71,7 +71,7 @@ test('a segment in use that is shortened or overwritten is lost', async () => {
   expect(await lost()).toEqual([logSegmentPath(2)]);
 });
 
-test('a missing snapshot is lost, unless the node has dropped it during the check', async () => {
+test('a missing snapshot counts as lost, unless the node has dropped it during the check', async () => {
   const { storage } = await openSmall(dataDir);
   const snapshot = { path: at('snapshot') };
   expect(await storage.files.lost(() => snapshot)).toEqual([{ ...snapshot, how: 'gone' }]);

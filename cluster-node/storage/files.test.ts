@@ -30,7 +30,7 @@ test('short reads and writes are continued, and a write without progress fails',
 });
 
 test.for<(...args: Parameters<typeof replaceFileSync>) => unknown>([replaceFile, replaceFileSync])(
-  '%o is private and does not sync by default',
+  '%o writes a file of mode 600, and does not sync by default',
   async (replace) => {
     const path = join(temporaryDisk(), 'file');
     void failOnce('fsync', '', 'EIO');

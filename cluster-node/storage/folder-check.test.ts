@@ -24,7 +24,7 @@ test.for([
   'snapshots/1.snapshot',
   'snapshots/1.incoming',
   'snapshots/writing.tmp',
-])('%s must be a file', (name) => {
+])('the data directory check refuses a directory in the place of the file %s', (name) => {
   mkdirSync(at(name), { recursive: true });
   expect(check).toThrow(`${at(name)} is a directory where a file should be`);
   rmSync(at(name), { recursive: true });
@@ -32,13 +32,13 @@ test.for([
   expect(check).not.toThrow();
 });
 
-test.for(['log', 'snapshots', '.'])('%s must be a directory', (name) => {
+test.for(['log', 'snapshots', '.'])('the data directory check refuses a file in the place of %s', (name) => {
   rmSync(at(name), { recursive: true, force: true });
   writeFileSync(at(name), '');
   expect(() => checkFileTypes(root)).toThrow('is a file where a directory should be');
 });
 
-test('unknown names and vanished files are ignored', () => {
+test('the data directory check ignores unknown names and vanished files', () => {
   for (const name of [
     'other',
     'log/other',
@@ -53,14 +53,14 @@ test('unknown names and vanished files are ignored', () => {
   restore();
 });
 
-test('a small file may have up to 1 MiB', () => {
+test('the data directory check allows a metadata file up to 1 MiB', () => {
   writeFileSync(at('synced'), Buffer.alloc(1 << 20));
   check();
   writeFileSync(at('synced'), 'x', { flag: 'a' });
   expect(check).toThrow('has 1048577 bytes');
 });
 
-test('a socket, a device and a dangling link are refused', () => {
+test('the data directory check refuses a socket, a device and a dangling link', () => {
   const server = createServer().listen(at('s'));
   onTestFinished(() => void server.close());
   expect(() => checkFileType(at('s'), 'file')).toThrow('is a socket');

@@ -92,7 +92,7 @@ test('a first start that was killed can be repeated, and then survives a power c
   }
 });
 
-test('acknowledged votes and the mark survive, across new segments', async () => {
+test('acknowledged votes and the sync mark survive a power cut, across new segments', async () => {
   await writeSlots(0);
   const run = await record<Acknowledged>(root, { upTo: 0 }, (acknowledge) => writeSlots(5, acknowledge));
   expect(existsSync(join(dataDir, logSegmentPath(3)))).toBe(true);

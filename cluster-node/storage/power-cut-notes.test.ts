@@ -8,7 +8,7 @@ import { recordDiskFailure } from './disk-failures.ts';
 import { replaceFile, replaceFileSync } from './files.ts';
 import { markDataSuperseded, checkDataNotSuperseded, SupersededError } from './superseded.ts';
 
-test('a node that was fenced stays fenced', async () => {
+test('a node that was fenced stays fenced after a power cut', async () => {
   const root = temporaryDisk();
   const later = 'c-test0001/2/1000';
   const run = await record(root, false, async (acknowledge) => {
@@ -30,7 +30,7 @@ test('a disk failure still counts after a reset of the host', async () => {
 });
 
 test.for<(...args: Parameters<typeof replaceFileSync>) => unknown>([replaceFile, replaceFileSync])(
-  '%o leaves the old or the new contents, and the new once it returns',
+  'a power cut during %o leaves the old or the new contents, and the new once it returns',
   async (replace) => {
     const root = temporaryDisk();
     const path = join(root, 'note');

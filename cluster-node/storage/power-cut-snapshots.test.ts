@@ -45,11 +45,11 @@ async function takeThree(acknowledge: (slot: number) => void): Promise<void> {
   for (const slot of [10, 20, 30]) acknowledge((await take(store, slot)).slot);
 }
 
-test('a snapshot is complete or absent, and survives once it was reported as written', async () => {
+test('after a power cut a snapshot is complete or absent, and present if it was reported as written', async () => {
   await (await record<number>(root, 0, takeThree)).cutEverywhere(expectSnapshot);
 });
 
-test('a snapshot that a start finds after a kill survives', async () => {
+test('a snapshot that a start finds after a kill survives a power cut', async () => {
   const run = await record<number>(root, 0, takeThree);
   const restarts = run.restarts(async (acknowledge) =>
     acknowledge((await (await open()).latest()).snapshot?.slot ?? 0),
@@ -57,7 +57,7 @@ test('a snapshot that a start finds after a kill survives', async () => {
   for await (const restart of restarts) await restart.cutEverywhere(expectSnapshot);
 });
 
-test('a fetched snapshot survives once it is accepted, and an interrupted fetch can be completed', async () => {
+test('a fetched snapshot survives a power cut once accepted, and an interrupted fetch can be completed', async () => {
   const fetch = await peerWith(50);
   const run = await record<number>(root, 0, async (acknowledge) => {
     await fetch(await open());
@@ -75,7 +75,7 @@ test('a fetched snapshot survives once it is accepted, and an interrupted fetch 
   });
 });
 
-test('snapshots that were dropped as untrustworthy do not come back', async () => {
+test('snapshots that were dropped as untrustworthy do not come back after a power cut', async () => {
   await takeThree(() => undefined);
   const run = await record(root, 20, async () => (await open()).dropAbove(20));
   await run.cutEverywhere(expectSnapshot);

@@ -96,7 +96,7 @@ test.for<[string, (storage: NodeStorage, slot: number) => Promise<unknown>]>([
   ['a page', async (storage, slot) => (await storage.readEntries(slot, 1))[0]],
   ['an entry', (storage, slot) => storage.held.entry(slot)],
   ['a window', async (storage, slot) => (await storage.held.window({ fromSlot: slot, upToSlot: slot }))[0]],
-])('%s reads the skipped segments only if it needs them', async ([, read]) => {
+])('reading %s scans the segments that the start skipped only if it needs them', async ([, read]) => {
   const { storage } = await start(5);
   await storage.trimBelow(3, 0);
   await expect(storage.readEntries(3, 1)).rejects.toThrow('in a snapshot only');
@@ -128,7 +128,7 @@ test('the check of skipped segments ends with a disk error, or when the log is c
   expect(failure).toBeInstanceOf(LogClosedError);
 });
 
-test('distances in the log are exact, or in whole segments where those were skipped', async () => {
+test('byte distances between slots are exact, or in whole segments where the start skipped those', async () => {
   const { storage } = await start(5);
   const pairs = [
     [5, 7],

@@ -35,7 +35,7 @@ async function offer(slot = 5) {
   return { offered, file };
 }
 
-test('the newest snapshot is known by its name', async () => {
+test('the newest snapshot is found by the slot in its file name, and other names are ignored', async () => {
   expect([await newestSnapshotSlot(join(dataDir, 'none')), await store.newestBytes()]).toEqual([0, null]);
   await take(9);
   const { fileBytes } = await take(10);

@@ -12,13 +12,13 @@ function create() {
   return { folder, path, warn, file: new StateFile(path, jsonCodec(z.number()), { warn }) };
 }
 
-test.for(['', '{', '"seven"'])('reads the damaged content %j as null', async (text) => {
+test.for(['', '{', '"seven"'])('a state file with the content %j reads as null', async (text) => {
   const { path, file } = create();
   writeFileSync(path, text);
   expect([await file.read(), file.readSync()]).toEqual([null, null]);
 });
 
-test('combines the values that arrive during a write, and stores the newest', async () => {
+test('a state file combines the values that arrive during a write, and stores the newest', async () => {
   const { file } = create();
   const first = file.write(1);
   await Promise.resolve();
@@ -29,7 +29,7 @@ test('combines the values that arrive during a write, and stores the newest', as
   expect(await file.read()).toBeNull();
 });
 
-test('reports a failed write, and then writes again', async () => {
+test('a state file reports a failed write, and then writes again', async () => {
   const { folder, file, warn } = create();
   rmSync(folder, { recursive: true });
   await expect(file.write(1)).rejects.toMatchObject({ code: 'ENOENT' });

@@ -207,7 +207,7 @@ test('a folder of another format is refused and left alone, and the refusal says
   await expect(open(dataDir)).rejects.toThrow(refused);
 });
 
-test('counts the records up to the last vote that is on disk', async () => {
+test('the reported log length counts the records up to the last vote that is on disk', async () => {
   const { storage, write } = await open(dataDir);
   const writing = write(accepted(1, 1025, 'alice'));
   expect(storage.votedUpTo).toBe(storage.foundUpTo);

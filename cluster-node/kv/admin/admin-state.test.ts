@@ -28,7 +28,7 @@ beforeEach(() => {
     expect(admin.change(change)).toBe(true);
 });
 
-test('root, the console and a permitted user may write, and nobody else until authentication is disabled', () => {
+test('only root, the console and a permitted user may write, until authentication is disabled', () => {
   const refusals = () => ['root', CONSOLE_USER, 'ann', 'bob', '', undefined].map((user) => admin.refusal(put, user));
   const { permissionDenied, userEmpty } = authErrors;
   expect(refusals()).toEqual([null, null, null, permissionDenied, userEmpty, userEmpty]);
@@ -42,7 +42,7 @@ test.for([
   { verb: 'role delete', role: 'app' },
   { verb: 'user revoke-role', user: 'ann', role: 'app' },
   { verb: 'user delete', user: 'ann' },
-] satisfies AdminChange[])('$verb takes a right away at once', (change) => {
+] satisfies AdminChange[])("$verb removes the user's permission at once", (change) => {
   expect(admin.refusal(put, 'ann')).toBeNull();
   expect(admin.change(change)).toBe(true);
   expect(admin.refusal(put, 'ann')).toBe(authErrors.permissionDenied);
@@ -67,7 +67,7 @@ test.for([
   [{ verb: 'user add', user: CONSOLE_USER, passwordHash: 'other' }, 'userExists'],
   [{ verb: 'user grant-role', user: 'ann', role: 'none' }, 'roleNotFound'],
   [{ verb: 'role add', role: 'app' }, 'roleExists'],
-] satisfies [AdminChange, keyof typeof authErrors][])('%j is refused and changes nothing', ([change, error]) => {
+] satisfies [AdminChange, keyof typeof authErrors][])('the invalid change %j changes nothing', ([change, error]) => {
   const before = admin.content();
   expect(admin.change(change)).toBe(authErrors[error]);
   expect(admin.content()).toEqual(before);
@@ -80,7 +80,7 @@ test('authentication is not enabled without a root user who has the root role', 
   expect(admin.change({ verb: 'auth enable' })).toBe(authErrors.noRootRole);
 });
 
-test('a user without a password never gets one', () => {
+test('setting a password has no effect on a user that was created without one', () => {
   admin.change({ verb: 'user add', user: 'bob', passwordHash: null });
   admin.change({ verb: 'user passwd', user: 'bob', passwordHash: 'hash' });
   expect(admin.auth.users.get('bob')?.passwordHash).toBeNull();

@@ -39,11 +39,11 @@ const calls: Record<string, (rights: UserRights) => boolean> = {
 };
 const permitted = (rights: UserRights) => Object.keys(calls).filter((name) => calls[name]?.(rights));
 
-test('a read-only permission does not write', () => {
+test('a read-only permission does not allow writes', () => {
   expect(permitted(rightsOf(permit(Type.READ, 'a')))).toEqual(['read', 'compare', 'read the lease']);
 });
 
-test('a write-only permission does not read, not even the value that it replaces', () => {
+test('a write-only permission allows no reads, not even of the value that a write replaces', () => {
   expect(permitted(rightsOf(permit(Type.WRITE, 'a')))).toEqual(['put', 'delete', 'revoke the lease']);
 });
 
@@ -66,7 +66,7 @@ test.for([
   ['b', 'f\0', false],
   ['e', 'h\0', false],
   ['b', '\0', false],
-] as const)('the ranges b to d, d to f, h, and from x on cover %j to %j: %s', ([key, end, isCovered]) => {
+] as const)('permissions for b to d, d to f, h, and from x on cover %j to %j: %s', ([key, end, isCovered]) => {
   const ranges = [
     ['d', 'f'],
     ['x', '\0'],
@@ -111,7 +111,7 @@ test('a user may use a lease only with the rights for all its keys', () => {
   expect(uses(2n)).toEqual([false, false, false]);
 });
 
-test('anybody may grant a lease, and no permission compacts or administers', () => {
+test('any user may grant a lease, but no key permission allows compaction or administration', () => {
   expect(rightsOf().mayExecute({ kind: 'leaseGrant', request: { ID: 3n, TTL: 5n } })).toBe(true);
   const rights = rightsOf(permit(Type.READWRITE, '\0', '\0'));
   expect(rights.mayExecute({ kind: 'compact', request: { revision: 1n, physical: false } })).toBe(false);

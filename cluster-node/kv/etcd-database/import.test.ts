@@ -69,7 +69,7 @@ function expectHistoryFrom(machine: KeyValueMachine, compactedUpTo: number): voi
     );
 }
 
-test.for([-1, ...revisions])('after a compaction at %i, every key that was live then or later is kept', async (at) => {
+test.for([-1, ...revisions])('importing a database compacted at %i keeps each key live then or later', async (at) => {
   const machine = await imported(fileOf(history, { compactedUpTo: at }));
   expectHistoryFrom(machine, at);
   const content = machine.openContent();
@@ -77,18 +77,18 @@ test.for([-1, ...revisions])('after a compaction at %i, every key that was live 
   content.view.close();
 });
 
-test('without history, the live keys are kept with their versions and revisions', async () => {
+test('an import without history keeps the live keys with their versions and revisions', async () => {
   expectHistoryFrom(await imported(fileOf(history), false), LAST_REVISION);
 });
 
-test("a revision that etcd's restore has raised is kept, and creates no key", async () => {
+test("an import keeps a revision that etcd's restore has raised, and creates no key for it", async () => {
   const bumped = await imported(fileOf([...history, KeyValue.create()]));
   const compacted = await imported(fileOf(history, { compactedUpTo: 1000 }));
   expect([bumped.revision, compacted.revision]).toEqual([LAST_REVISION + 1, 1000]);
   for (const machine of [bumped, compacted]) expect(readAll(machine)).toEqual(pairsAt(LAST_REVISION));
 });
 
-test('a key keeps its lease, and stays without one if the lease is missing', async () => {
+test('an imported key keeps its lease, and has none if the lease is missing from the database', async () => {
   const pairs = history.slice(0, 2).map((pair, at) => Object.assign({}, pair, { lease: LEASE + BigInt(at) }));
   const leases = [{ id: LEASE, ttl: 60 }];
   const machine = await imported(fileOf(pairs, { leases }));
@@ -96,7 +96,7 @@ test('a key keeps its lease, and stays without one if the lease is missing', asy
   expect(machine.openContent().leases).toMatchObject(leases);
 });
 
-test('users and roles are kept, and authentication stays enabled', async () => {
+test('an import keeps users and roles, and authentication stays enabled', async () => {
   const users = [{ name: Buffer.from('root'), password: Buffer.from('hash'), roles: ['root'], options: undefined }];
   const roles = [
     {
@@ -114,6 +114,6 @@ test('users and roles are kept, and authentication stays enabled', async () => {
   });
 });
 
-test('a file of another program is refused', async () => {
+test('an import refuses a file that is not an etcd database', async () => {
   await expect(imported(joined(writeBoltFile({ other: [] })))).rejects.toThrow('it has no bucket "key"');
 });

@@ -3,7 +3,7 @@ import { LogEntryIndex } from './entry-index.ts';
 
 const at = (offset: number) => ({ segment: offset + 1, offset });
 
-test('the highest ballot counts, then the later record, until the slot is decided', () => {
+test("the index keeps a slot's record of the highest ballot, then the later one, until the slot is decided", () => {
   const index = new LogEntryIndex();
   index.accepted(1, 20, at(8));
   index.accepted(1, 20, at(16));
@@ -16,7 +16,7 @@ test('the highest ballot counts, then the later record, until the slot is decide
   expect(index.find(1)).toEqual(at(40));
 });
 
-test.for([2, 1e12])('deciding up to slot %i releases the ballots up to it', (upTo) => {
+test.for([2, 1e12])('deciding up to slot %i drops the ballots up to it from the index', (upTo) => {
   const index = new LogEntryIndex();
   const slots = [1, upTo, upTo + 1];
   for (const slot of slots) index.accepted(slot, 10, at(8));
@@ -25,7 +25,7 @@ test.for([2, 1e12])('deciding up to slot %i releases the ballots up to it', (upT
   expect([index.decidedUpTo, ...slots.map((slot) => index.undecidedBallot(slot))]).toEqual([upTo, 0, 0, 10]);
 });
 
-test('forgetting and trimming affect no other slot, across chunks', () => {
+test('forgetting and trimming slots in the index affect no other slot, across chunks', () => {
   const index = new LogEntryIndex();
   const slots = [1, 4095, 4096, 4097, 4098, 8191, 8192];
   for (const slot of slots) index.accepted(slot, 10, at(slot));

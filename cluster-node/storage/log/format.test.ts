@@ -53,7 +53,7 @@ test('a head record reads back unchanged', () => {
   expect(readBatchHeadRecord(frame, 8)).toEqual(head);
 });
 
-test('the mark is the higher of its intact copies', () => {
+test('the sync mark is the higher of its intact copies', () => {
   const file = Buffer.concat([encodeSyncMark(5, 7), encodeSyncMark(9, 7)]);
   expect(decodeSyncMark(file, 7)).toEqual({ upTo: 9, slot: 1 });
   expect(decodeSyncMark(file.subarray(0, 4116), 7)?.upTo).toBe(9);

@@ -162,7 +162,7 @@ test.for([
 );
 
 test.for([{ kind: 'promised', ballot: 99 } as const, accepted(2, 99, 'b')])(
-  'heads carry the ballot of a removed $kind record',
+  'head records preserve the ballot of a $kind record whose segment was removed',
   (record) => {
     const log = withSegments(1);
     log.append(record);

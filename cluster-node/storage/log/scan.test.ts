@@ -170,7 +170,7 @@ test('a later batch proves that a record was synced, without the mark and even f
   expect(log.recover().amnesia).toContain('record 12 was on disk once');
 });
 
-test('the first head after a crash repeats the last votes before it', () => {
+test('the first head record after a crash repeats the last votes before it', () => {
   const { log, flip } = written(STORY, { isStopped: false });
   expect(log.recover().position.votes.map(({ number }) => number)).toEqual([14, 15, 16, 17]);
   log.restart(log.recover());
@@ -190,7 +190,7 @@ test('a dropped record does not come back if the disk loses the zeros over it', 
   expect(log.recover().accepted).toEqual([entry(1, 20, 'A')]);
 });
 
-test('a dropped segment does not come back either', () => {
+test('a segment that was dropped as a torn tail does not come back if its bytes reappear', () => {
   const { log, file } = written([large(1), large(2)], { isStopped: false });
   const dropped = file(2).slice();
   file(2).fill(0, 0, 64);
