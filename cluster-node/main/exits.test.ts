@@ -24,7 +24,7 @@ test.for([
   ['EACCES', 'accessDenied'],
   ['EPERM', 'accessDenied'],
   ['EROFS', 'diskReadOnly'],
-] as const)('%s passes, however often it comes, and does not count against the disk', ([code, reason]) => {
+] as const)('%s always allows a restart, and does not count as a disk failure', ([code, reason]) => {
   const folder = dataFolder();
   const exits = [
     exitForDiskError(folder, failure(code)),
@@ -37,13 +37,13 @@ test.for([
   expect(reasonOf(exitForDiskError(folder, failure('EIO')))).toBe('diskFailed');
 });
 
-test('a disk error is final the second time, or if it cannot be noted', () => {
+test('a disk error stops the node for good the second time, or if it cannot be recorded', () => {
   const folder = dataFolder();
   const exits = [folder, folder, join(folder, 'gone')].map((dataDir) => exitForStartError(dataDir, failure('EIO')));
   expect(exits.map(reasonOf)).toEqual(['diskFailed', 'diskStoodDown', 'diskStoodDown']);
 });
 
-test('a port that is denied is no matter of the data folder, and its error keeps the address', () => {
+test('EACCES on a port exits as portUnavailable, not as a disk error, and keeps the address', () => {
   const error = new ListenError('', { cause: Object.assign(failure('EACCES'), { address: '::1', port: 443 }) });
   expect(reasonOf(exitForStartError('/data', error))).toBe('portUnavailable');
   expect(systemErrorOf(error)).toEqual({ code: 'EACCES', address: '[::1]:443' });

@@ -73,13 +73,13 @@ class IdleCluster {
   }
 }
 
-test('idle followers send their heartbeats in the wake-up and the write that answer the leader', () => {
+test('idle followers send their heartbeats with their reply to the leader, saving wake-ups and writes', () => {
   const { counts } = new IdleCluster();
   vi.advanceTimersByTime(1000);
   expect(counts).toEqual({ messages: 120, writes: 100, wakeUps: 80 });
 });
 
-test.for([0, 20, 40, 60, 80])('a leader that falls silent after %i ms is given up within the timeout', (afterMs) => {
+test.for([0, 20, 40, 60, 80])('followers drop a leader that goes silent at %i ms within the timeout', (afterMs) => {
   const cluster = new IdleCluster();
   const leaders = () => cluster.loops.map((loop) => loop.status().believedLeader);
   const [leader] = leaders();
@@ -89,7 +89,7 @@ test.for([0, 20, 40, 60, 80])('a leader that falls silent after %i ms is given u
   expect(leaders().filter((_, at) => at + 1 !== leader)).not.toContain(leader);
 });
 
-test.for([1, 2, 3])('node %i notices within the timeout that its messages are lost', (member) => {
+test.for([1, 2, 3])('node %i reports no quorum within the timeout once its messages are lost', (member) => {
   const cluster = new IdleCluster();
   const hasQuorum = () => cluster.loops[member - 1]?.status().quorumConnected;
   expect(hasQuorum()).toBe(true);

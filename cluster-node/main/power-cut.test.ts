@@ -79,15 +79,15 @@ async function expectDurable(root: string, change: (root: string) => unknown): P
   await run.cutAtEnd(() => expect(readTree(root).image).toEqual(after));
 }
 
-test.for(Object.entries(writers))('%s survives', ([, write]) => expectDurable(temporaryDisk(), write));
+test.for(Object.entries(writers))('%s survives a power cut', ([, write]) => expectDurable(temporaryDisk(), write));
 
-test('an expired quarantine does not come back', async () => {
+test('an expired quarantine does not come back after a power cut', async () => {
   const root = temporaryDisk();
   await enterQuarantine(root, quarantine);
   await expectDurable(root, () => leaveQuarantine(root, { ...quarantine, atUnixMs: 0 }));
 });
 
-test('the flight record is durable after ten seconds of samples', async () => {
+test('the flight record survives a power cut after ten seconds of samples', async () => {
   const dataDir = temporaryDisk();
   const read = () =>
     (['events', 'seconds'] as const).map((track) =>
@@ -105,7 +105,7 @@ test('the flight record is durable after ten seconds of samples', async () => {
   });
 });
 
-test('a change to the list of alerts survives', async () => {
+test('a change to the list of alerts survives a power cut', async () => {
   const expired: Alert = {
     key: 'old',
     condition: 'noMargin',

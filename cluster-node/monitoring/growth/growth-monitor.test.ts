@@ -40,7 +40,7 @@ async function restartedAfter(hours: number, compaction?: AutoCompaction, record
   return watch;
 }
 
-test('warns right after a restart, unless the quota was raised', async () => {
+test('the growth monitor warns right after a restart, unless the quota was raised', async () => {
   expect((await restartedAfter(48)).take(sampleAt(48), 1000)).toMatchObject({
     quota: { bytesPerDay: 240, fullInMs: 152 * HOUR_MS },
     disk: { bytesPerDay: 480, fullInMs: 202 * HOUR_MS },
@@ -48,7 +48,7 @@ test('warns right after a restart, unless the quota was raised', async () => {
   expect((await restartedAfter(48)).take({ ...sampleAt(48), quotaBytes: 9000 }, 1000)?.quota).toBeUndefined();
 });
 
-test('adds the present run to the recorded ones', async () => {
+test('the growth monitor combines the samples of the current run with those of earlier runs', async () => {
   const watch = await restartedAfter(20);
   const found = Array.from({ length: 20 }, (_, hour) => watch.take(sampleAt(21 + hour), hour * HOUR_MS)?.quota);
   expect([found[10], found[19]?.bytesPerDay]).toEqual([undefined, 240]);
@@ -59,7 +59,7 @@ test.for<[AutoCompaction, boolean]>([
   [{ mode: 'periodic', retentionMs: 72 * HOUR_MS }, false],
   [{ mode: 'revision', revisions: 7200 }, false],
   [{ mode: 'revision', revisions: 72_000 }, true],
-])('two days of growth under %j: warning %s', async ([compaction, warns]) => {
+])('two days of growth under the compaction setting %j raise a warning: %s', async ([compaction, warns]) => {
   expect((await restartedAfter(48, compaction)).take(sampleAt(48), 1000)?.quota !== undefined).toBe(warns);
 });
 
@@ -81,7 +81,7 @@ test.each([
   }
 });
 
-test('keeps warning after an upgrade from a release that did not record its backups', async () => {
+test('the growth warning lasts through an upgrade from a release that did not record backup sizes', async () => {
   const watch = await restartedAfter(48);
   const found = Array.from({ length: 12 }, (_, hour) =>
     watch.take({ ...sampleAt(49 + hour), deletableBackupBytes: 1000 }, hour * HOUR_MS),

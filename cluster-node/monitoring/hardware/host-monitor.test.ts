@@ -79,7 +79,7 @@ class Host {
   }
 }
 
-it('finds what needs no root while the reading of the drives hangs, and has no series for what is unknown', async () => {
+it('the host monitor reports what needs no root while SMART reads hang, and omits unknown metrics', async () => {
   const host = new Host();
   expect(await host.pass()).toEqual([]);
   expect(new Set(host.metrics.match(/part="\w+"/g))).toEqual(new Set(['part="space"']));
@@ -101,7 +101,7 @@ it('finds what needs no root while the reading of the drives hangs, and has no s
   expect(host.metrics.match(/celsius\{.*/g)).toEqual(['celsius{sensor="sensor temp1"} 91']);
 });
 
-it('calls a rise bad, also across a restart, until it is accepted', async () => {
+it('a drive whose error count rises is bad, also across a restart, until the rise is accepted', async () => {
   const host = new Host();
   expect(await host.read(drive(1))).toEqual([WARN]);
   await expect.poll(() => readFileSync(join(host.root, 'drives.json'), 'utf8'), { timeout: 20_000 }).toContain('nvme0');
@@ -116,7 +116,7 @@ it('calls a rise bad, also across a restart, until it is accepted', async () => 
   expect(await host.read(drive(4))).toEqual([BAD]);
 });
 
-it('keeps a bad drive bad while it sleeps, is silent or is gone, until a new one has its place', async () => {
+it('a bad drive stays bad while it sleeps, is silent or is gone, until a new drive replaces it', async () => {
   const host = new Host();
   const other = drive(0, { serial: 'B', device: '/dev/nvme1' });
   await host.read(drive(0, { passed: false }), other);
@@ -127,7 +127,7 @@ it('keeps a bad drive bad while it sleeps, is silent or is gone, until a new one
   expect(await host.read(drive(0, { serial: 'C' }))).toEqual([]);
 });
 
-it('calls a sound drive bad when it vanishes, but not when no drive can be asked', async () => {
+it('a healthy drive that vanishes is bad, unless smartctl is unavailable', async () => {
   const host = new Host();
   expect(await host.read(drive(0))).toEqual([]);
   host.source = () => Promise.resolve({ found: [], unknown: 'no smartctl', atUnixMs: 1 });
@@ -143,7 +143,7 @@ it.each<Partial<Drive>>([
   { model: 'Amazon Elastic Block Store' },
   { isExternal: true },
   { protocol: 'SCSI', attributes: [], celsius: 0 },
-])('forgets a detached volume with %j, and does not take it for the replacement of a dead drive', async (change) => {
+])("a detached volume with %j is forgotten, and does not count as a dead drive's replacement", async (change) => {
   const host = new Host();
   const volume = drive(0, { serial: 'V', ...change });
   expect([await host.read(volume), await host.read()]).toEqual([[], []]);
@@ -151,7 +151,7 @@ it.each<Partial<Drive>>([
   expect([await host.read(), await host.read(volume)]).toEqual([[BAD], [BAD]]);
 });
 
-it('gives a listed drive a second chance, and leaves one that its array has lost to the array', async () => {
+it('a listed drive is bad after two failed reads, and one that its array lost is not reported again', async () => {
   const host = new Host();
   await host.read(drive(0));
   expect([await host.read(silent), await host.read(silent)]).toEqual([[], [BAD]]);
@@ -161,13 +161,13 @@ it('gives a listed drive a second chance, and leaves one that its array has lost
   expect(await host.read(drive(1))).toEqual([BAD]);
 });
 
-it('finds an array whose last disk has failed', async () => {
+it('an array whose last disk has failed is reported as bad', async () => {
   const host = new Host();
   host.put('mdstat', 'md0 : broken raid1 sda1[0]\n      100 blocks [2/1] [U_]\n');
   expect(await host.pass()).toEqual(['bad array md0']);
 });
 
-it('forgets a bad drive that is gone when that is accepted, but not one that fails', async () => {
+it('accepting the drives clears the finding of a missing drive, but not of a failing drive', async () => {
   const host = new Host();
   await host.read(drive(0, { passed: false }));
   expect((await host.watch.acceptDrives({})).findings).toHaveLength(1);
@@ -175,7 +175,7 @@ it('forgets a bad drive that is gone when that is accepted, but not one that fai
   expect((await host.watch.acceptDrives({})).findings).toEqual([]);
 });
 
-it('says that the timer has stopped, and keeps its findings', async () => {
+it('the host monitor reports overdue SMART readings, and keeps its earlier findings', async () => {
   const host = new Host();
   await host.read(drive(0, { passed: false }));
   await host.pass(34 * 60);
@@ -185,7 +185,7 @@ it('says that the timer has stopped, and keeps its findings', async () => {
   expect(host.metrics).not.toContain('synod_drive_passed');
 });
 
-it('records a finding at once, again each minute, and its end, although it cannot keep its baselines', async () => {
+it('a finding is recorded at once, each minute and at its end, even if baselines cannot be stored', async () => {
   const host = new Host();
   host.watch = host.start(join(host.root, 'missing/drives.json'));
   for (const celsius of [30, 71, 72, 73, 61, 62, 63, 30]) await host.read(drive(0, { celsius }));

@@ -4,7 +4,7 @@ import { memoryWaitTotalMs, cgroupShortageOf } from './cgroup-pressure.ts';
 const pressure = (percent: number, totalUs = 0) =>
   `some avg10=${percent}.00 avg60=0.00 avg300=0.00 total=${totalUs}\nfull avg10=0.00 avg60=0.00 avg300=0.00 total=0\n`;
 
-test.for(['/sys/fs/cgroup', '/sys/fs/cgroup/unified'])('reads the pressure of a unit and its slice in %s', (mount) => {
+test.for(['/sys/fs/cgroup', '/sys/fs/cgroup/unified'])("a unit's cgroup pressure is read from %s", (mount) => {
   const host = (cpu: number, memory: number) => (path: string) =>
     path.startsWith('/proc/')
       ? '4:memory:/other\n0::/system.slice/node.service\n'
@@ -23,7 +23,7 @@ test.for(['/sys/fs/cgroup', '/sys/fs/cgroup/unified'])('reads the pressure of a 
   expect(memoryWaitTotalMs(host(0, 0))).toBe(7000);
 });
 
-test('reports nothing on a kernel without pressure information', () => {
+test('no shortage is reported on a kernel without pressure information', () => {
   const read = (path: string) => (path.startsWith('/proc/') ? '0::/\n' : '');
   expect([cgroupShortageOf(7, read), memoryWaitTotalMs(read)]).toEqual([undefined, null]);
 });

@@ -16,8 +16,8 @@ describe('a histogram', () => {
   });
 });
 
-describe('the text format', () => {
-  it('has help and type once a family, escapes labels, and leaves out what is unknown', () => {
+describe('the Prometheus text format', () => {
+  it('has HELP and TYPE once per family, escapes labels, and omits unknown values', () => {
     const text = new PrometheusExposition();
     text.gauge('synod_a', 'one\nline', 3);
     text.gauge('synod_unknown', 'never', null);

@@ -16,7 +16,7 @@ test.each([
   ['killed requested killed announced killed', 40, 3],
   ['killed injected killed', 40, undefined],
   ['killed killed stopped killed', 40, undefined],
-])('the exits "%s", %i s apart, are a crash loop of %s', async (exits, seconds, count) => {
+])('the exits "%s", %i s apart, give a crash loop count of %s', async (exits, seconds, count) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'crashes-'));
   mkdirSync(recorderFolder(dataDir));
   let now = 0;
@@ -47,7 +47,7 @@ test.each([
   ['0 TERM 0 0 requested', { count: 3, withinMs: 20_000, last: 'was stopped while it was starting' }],
   ['KILL 3 3 3 3', undefined],
   ['requested requested requested requested', undefined],
-])('a run and the following starts end with "%s"', async (statuses, loop) => {
+])('the exit statuses "%s" are a crash loop only from three crashes on', async (statuses, loop) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'crashes-'));
   mkdirSync(recorderFolder(dataDir));
   for (const [at, status] of statuses.split(' ').entries())
@@ -65,7 +65,7 @@ test.each([
   ['requested', 3],
   ['KILL', 4],
   ['0', undefined],
-])('two crashes, the exit "%s" and a start that crashes are a crash loop of %s', async (status, count) => {
+])('two crashes, the exit "%s" and a start that crashes give a crash loop count of %s', async (status, count) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'crashes-'));
   mkdirSync(recorderFolder(dataDir));
   let history: CrashHistory | undefined;

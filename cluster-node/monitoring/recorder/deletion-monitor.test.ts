@@ -26,7 +26,7 @@ function storeOf(folders: Record<string, number>) {
   return { put, remove, pass };
 }
 
-test('reports a deleted range once, with its folder and author', () => {
+test('the deletion monitor reports a deleted range once, with its folder and author', () => {
   const { put, remove, pass } = storeOf({ 'config/db/': 20, 'config/web/': 20, 'other/': 260 });
   remove('other/1', { by: 'app' });
   remove('config/', { end: 'config0' });
@@ -37,7 +37,7 @@ test('reports a deleted range once, with its folder and author', () => {
   ]);
 });
 
-test('adds up a loop that deletes key by key, and leaves out the reason of a console', () => {
+test("the deletion monitor reports key-by-key deletions as one, and omits a console's reason", () => {
   const { remove, pass } = storeOf({ 'a/': 2000 });
   for (let second = 0; second < 15; second++) {
     for (let at = 0; at < 10; at++) remove(`a/${10 * second + at}`, { by: 'synod:console' });
@@ -48,7 +48,7 @@ test('adds up a loop that deletes key by key, and leaves out the reason of a con
   ]);
 });
 
-test('reports neither a few keys nor locks that come and go', () => {
+test('the deletion monitor reports neither a few deleted keys nor short-lived locks', () => {
   const { put, remove, pass } = storeOf({ 'a/': 1000, 'b/': 99 });
   for (let at = 0; at < 500; at++) {
     put('lock');
@@ -58,7 +58,7 @@ test('reports neither a few keys nor locks that come and go', () => {
   expect(pass(10)).toEqual([]);
 });
 
-test('does not read all of a huge deletion', () => {
+test('the deletion monitor reports a huge deletion with a lower bound, without reading all of it', () => {
   const { remove, pass } = storeOf({ 'a/': 30_000 });
   remove('a/', { end: 'a0' });
   expect(pass(5)).toMatchObject([{ keys: 30_000, isAtLeast: true, stamp: { author: { certificate: 'script' } } }]);

@@ -42,7 +42,7 @@ function busiest(resource: 'cpu' | 'disk' | 'memory', files: (share: number) => 
   return programsCausingShortage(resource, { root, ownPid: 1, wait });
 }
 
-test('processes of one name count together, before their unit, and the node itself does not count', async () => {
+test('the busiest processes are summed by name, listed instead of their unit, and exclude the node', async () => {
   const found = await busiest('cpu', (share) => ({
     ...process(1, 'node', 3 * share),
     ...process(2, 'a) b', 0.5 * share),
@@ -56,13 +56,13 @@ test('processes of one name count together, before their unit, and the node itse
   ]);
 });
 
-test('a confined node names another unit', async () => {
+test('a node that cannot see other processes names the busiest other systemd unit', async () => {
   const files = (share: number) => ({ ...unit('synod.service', 2 * share), ...unit('backup.service', share) });
   expect(await busiest('cpu', files)).toMatchObject([{ kind: 'unit', name: 'backup.service' }]);
   expect(await busiest('disk', files)).toMatchObject([{ kind: 'unit', name: 'backup.service' }]);
 });
 
-test('memory counts as it is, and a small use is nobody’s fault', async () => {
+test('the largest memory user is reported with its current size, and a small CPU user is not', async () => {
   const held = { 'proc/2/status': 'RssAnon:\t 1048576 kB\n' };
   expect(await busiest('memory', () => ({ ...process(2, 'java', 0), ...held }))).toMatchObject([
     { amount: 1024 * MIB },
@@ -75,7 +75,7 @@ test.for([
   ['a copy', { calls: 15, passed: 15, devices: 100 }, [15]],
   ['a mapped file', { calls: 1, passed: 0, devices: 100 }, [15]],
   ['more than the devices took', { calls: 15, passed: 15, devices: 6 }, [6]],
-] as const)('15 MiB per second of dirty pages: %s', async ([, { calls, passed, devices }, mebibytes]) => {
+] as const)('a process dirtying 15 MiB/s is judged for %s', async ([, { calls, passed, devices }, mebibytes]) => {
   const found = await busiest('disk', (share) => {
     const total = (perSecond: number) => Math.round(perSecond * share * SECONDS);
     return {

@@ -19,11 +19,11 @@ test.for([
   { first: -500_000, second: -500_000 },
   { first: 0, second: 7_200_000 },
   { first: 0, second: -1e12 },
-])('lines keep their true time across a restart of the host, with a clock ahead by %j', (aheadMs) => {
+])('recorded lines keep their true time across a reboot, with a clock ahead by %j', (aheadMs) => {
   expect(secondsFromBoot(aheadMs)).toEqual([5, -20]);
 });
 
-test('a line of an earlier boot is never dated after the next boot', () => {
+test('a recorded line of an earlier boot is never dated after the next boot', () => {
   expect(secondsFromBoot({ first: 500_000, second: 0 })).toEqual([5, 0]);
 });
 

@@ -63,7 +63,7 @@ async function record(seconds: number, figures: Partial<UntimedSample> = {}): Pr
   await recorder.written();
 }
 
-test('the last hour is kept by the second, and the time before it by ten seconds with their peaks', async () => {
+test('the recorder keeps the last hour by the second, and earlier times by ten seconds with peaks', async () => {
   await record(1, { commitP99Ms: 900, writes: 1 });
   for (let batch = 0; batch < 70; batch++) await record(100, { writes: 2 });
   removeBlocks();
@@ -75,7 +75,7 @@ test('the last hour is kept by the second, and the time before it by ten seconds
   expect(tenBytes * 8640).toBeLessThan((maxFilesPerTrack.tens - 1) * RECORDER_FILE_BYTES);
 });
 
-test('a flood of events stays within the files of its track', async () => {
+test("a flood of events stays within the number and size of the recorder's event files", async () => {
   const folder = recorderFolder(dataDir);
   const track = new RecorderTrackWriter(folder, 'events');
   for (let line = 0; line < 40; line++) {
@@ -89,7 +89,7 @@ test('a flood of events stays within the files of its track', async () => {
   expect(Math.max(...sizes)).toBeLessThanOrEqual(RECORDER_FILE_BYTES);
 });
 
-test('what cannot be written waits, and what does not fit is counted', async () => {
+test('the recorder buffers lines that it cannot write, and reports how many it had to drop', async () => {
   rmSync(recorderFolder(dataDir), { recursive: true });
   writeFileSync(recorderFolder(dataDir), 'in the way');
   await record(1000);
@@ -103,14 +103,14 @@ test('what cannot be written waits, and what does not fit is counted', async () 
   expect(events.map(({ text }) => text)).toEqual([expect.stringContaining(`lost ${1002 - seconds} lines`)]);
 });
 
-test('a torn line costs only itself', async () => {
+test('a torn line in the flight record does not affect the other lines', async () => {
   await record(2);
   appendFileSync(trackFilePath(recorderFolder(dataDir), 'seconds', 1), `\n[${now.unixMs},"first",7000,[1000,[1,\0\0\0`);
   await record(2);
   expect((await read()).samples).toHaveLength(4);
 });
 
-test('pages give every line once', async () => {
+test('reading the flight record in pages returns every line once', async () => {
   await record(50);
   const samples: unknown[] = [];
   for (let fromUnixMs: number | null = 0; fromUnixMs !== null;) {
@@ -129,7 +129,7 @@ test('lines from before a step of the clock are dated by the clock as it is now'
   expect((await read()).samples.map(([atUnixMs]) => now.unixMs - atUnixMs)).toEqual([2000, 1000, 0]);
 });
 
-test('the way a run ended is told from its last lines, the boot and the kills of the kernel', async () => {
+test("how a run ended is derived from its last lines, the boot ID and the kernel's OOM kill count", async () => {
   const route = async (at: RecorderTimestamp, oomKills = 7) =>
     (await readLastNodeRunEnd(dataDir, { now: at, oomKills }))?.way;
   await record(2);

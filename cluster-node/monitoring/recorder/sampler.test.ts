@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { RecorderSampler, type RecorderSamplerDeps } from './sampler.ts';
 import { RecorderSampleCounters } from './tally.ts';
 
-test('records how many writes failed, and the last reason in words', () => {
+test('the sampler records how many writes failed, and describes the last reason', () => {
   const tally = new RecorderSampleCounters();
   const recorder = { event: vi.fn(), sample: vi.fn(), traffic: vi.fn(), host: { take: () => ({}) } };
   const poll = () => ({ core: { peers: [] }, serving: { probes: [], refusal: null } });

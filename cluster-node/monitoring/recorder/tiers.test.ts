@@ -75,7 +75,7 @@ async function detailedMinutes(request: Partial<FlightRecordRequest> = {}): Prom
   return [...new Set(seconds.map(({ atUnixMs }) => Math.floor((atUnixMs - 1 - START) / MINUTE)))];
 }
 
-test('the files take at most 128 MiB, and hold 13 months of long lines', () => {
+test("the recorder's files take at most 128 MiB, and hold 13 months of hourly samples", () => {
   expect(
     Object.values(maxFilesPerTrack).reduce((sum, files) => sum + files * RECORDER_FILE_BYTES, 0),
   ).toBeLessThanOrEqual(2 ** 27);
@@ -99,7 +99,7 @@ test('an hour with crashes and a reboot is one sample with all its counts and pe
   expect(await read()).toMatchObject([{ atUnixMs: START + HOUR, spanMs: 3_510_000, writes: 3510, commitP99Ms: 900 }]);
 });
 
-test('seconds are kept around the start and the end of a lasting problem, but not around a single spike', async () => {
+test('per-second samples are kept around the start and end of a lasting problem, but not of a spike', async () => {
   await record(300);
   await record(1, { commitP99Ms: 900 });
   await record(329);
@@ -116,7 +116,7 @@ test('seconds are kept around the start and the end of a lasting problem, but no
   expect(summarized).toEqual([]);
 });
 
-test('a problem that recurs for days does not displace the blocks of earlier problems before they expire', async () => {
+test('a problem that recurs for days does not displace the unexpired records of earlier problems', async () => {
   const track = new RecorderTrackWriter(recorderFolder(dataDir), 'slowdowns');
   const fillFiles = async (count: number, eachMs: number) => {
     for (let file = 0; file < count; file++) {

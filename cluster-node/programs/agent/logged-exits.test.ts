@@ -11,7 +11,7 @@ function ended(way: NodeRunEnd['way'], lines: Record<number, string>, bootSecond
   return withExitReasons({ way, text: '', agoMs: 60_000 }, errorExitsInLog(entries), times);
 }
 
-test('a run whose record breaks off has failed if its log says so, by the first exit that says why', () => {
+test('a run without a recorded end counts as failed if its log says so, with the first specific reason', () => {
   expect(ended('killed', { 110: fatal(1), 111: fatal(11), 112: fatal(3) })).toEqual({
     way: 'failed',
     text: 'exited with an error (disk read only)',
@@ -20,7 +20,7 @@ test('a run whose record breaks off has failed if its log says so, by the first 
   });
 });
 
-test('exits of other runs, signals and torn lines change nothing', () => {
+test('exits of other runs, signals and torn log lines do not change how a run ended', () => {
   const signal = "synod-n.service: Failed with result 'signal'.";
   expect(ended('killed', { 90: fatal(6), 101: signal, 102: '{"exitCode":', 170: fatal(6) }).way).toBe('killed');
 });
@@ -29,11 +29,11 @@ test.for([
   ['synod-n.service: Watchdog timeout (limit 30s)!', { way: 'failed', exitReason: 'watchdog' }],
   ['synod-n.service: Main process exited, code=exited, status=203/EXEC', { way: 'failed', exitReason: 'notStarted' }],
   ["synod-n.service: Failed with result 'oom-kill'.", { way: 'outOfMemory' }],
-] as const)('systemd knows what the node cannot log: %s', ([line, end]) => {
+] as const)("an exit that the node cannot log is taken from systemd's line: %s", ([line, end]) => {
   expect(ended('killed', { 130: line })).toMatchObject(end);
 });
 
-test('a restart that fails is a failure, and a start that fails long after a stop is told beside it', () => {
+test('a failed restart counts as a failure, and a start that fails long after a stop is reported separately', () => {
   expect(ended('stopped', { 101: fatal(13) })).toMatchObject({ way: 'failed', exitReason: 'keyUnreadable' });
   expect(ended('stopped', { 140: fatal(13) })).toMatchObject({
     way: 'stopped',
@@ -41,7 +41,7 @@ test('a restart that fails is a failure, and a start that fails long after a sto
   });
 });
 
-test('a start that hangs until it times out is dated at its beginning, and a stop that does at its end', () => {
+test('a start that times out is dated at its beginning, and a stop that times out at its end', () => {
   const [starting, timeout] = ['Starting synod-n.service...', "synod-n.service: Failed with result 'timeout'."];
   expect(ended('stopped', { 101: starting, 159: timeout })).toMatchObject({ way: 'failed', exitReason: 'timeout' });
   expect(ended('stopped', { 120: starting, 159: timeout }).failedStart?.agoMs).toBe(40_000);
@@ -60,12 +60,12 @@ test('a start that fails after a kill is not why the run ended', () => {
   });
 });
 
-test('a host that was restarted to mend a failure is not its cause', () => {
+test('a reboot after a failure is not reported as the reason why the run ended', () => {
   expect(ended('hostRestarted', { 105: fatal(11) }, 150).way).toBe('failed');
   expect(ended('hostRestarted', { 155: fatal(11) }, 150).way).toBe('hostRestarted');
 });
 
-test("the system's error comes from the node's own line, and only for that exit", () => {
+test("the system error is taken from the node's own log line, and only for that exit", () => {
   const systemError = { code: 'EACCES', path: '/data' };
   const own = JSON.stringify({ exitCode: 15, systemError });
   expect(ended('killed', { 101: own })).toMatchObject({ exitReason: 'accessDenied', systemError });
@@ -76,7 +76,7 @@ test("the system's error comes from the node's own line, and only for that exit"
   expect([before(15), before(203)]).toEqual([systemError, undefined]);
 });
 
-test('a node that now fails on something else has both reasons', () => {
+test('a node whose later starts fail for another reason is reported with both reasons', () => {
   const readOnly = JSON.stringify({ exitCode: 11, systemError: { code: 'EROFS' } });
   expect(ended('killed', { 101: fatal(3), 140: readOnly, 150: readOnly })).toMatchObject({
     exitReason: 'portUnavailable',

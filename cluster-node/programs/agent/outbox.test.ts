@@ -6,7 +6,7 @@ import { AgentOutbox } from './outbox.ts';
 const reply = (result: unknown) => ({ kind: 'reply', id: 1, ok: true, result }) as const;
 const events = { kind: 'nodeEvents', nodeId: 'n-aaaaaaaa', boot: 1, events: [] } as const;
 
-it('drops and counts what may be dropped while the channel is not drained, and goes on when it is', async () => {
+it('the outbox drops and counts optional messages while the channel is congested, until it drains', async () => {
   const channel = new PassThrough();
   const outbox = new AgentOutbox(channel);
   outbox.send(reply('x'.repeat(600_000)));
@@ -22,7 +22,7 @@ it('drops and counts what may be dropped while the channel is not drained, and g
   expect(outbox.takeDropped()).toBe(0);
 });
 
-it('answers with an error instead of a line over the bound', () => {
+it('the outbox replaces a reply above the size limit with an error', () => {
   const channel = new PassThrough();
   new AgentOutbox(channel).send(reply('x'.repeat(1 << 20)));
   expect(JSON.parse(String(channel.read()))).toMatchObject({ id: 1, ok: false, error: { kind: 'failed' } });

@@ -15,14 +15,14 @@ async function roundsOut(pid: number, wanted: boolean): Promise<boolean> {
   return false;
 }
 
-it('sees that a process works', async () => expect(await roundsOut(start('for (;;);'), true)).toBe(true));
+it('a busy process is seen to use the CPU', async () => expect(await roundsOut(start('for (;;);'), true)).toBe(true));
 
-it('sees that a process stands still, or is gone', async () => {
+it('an idle or missing process is not seen to use the CPU', async () => {
   expect(await roundsOut(start('setInterval(() => {}, 100_000)'), false)).toBe(true);
   expect(await isUsingCpu(2 ** 22 + 1, 1)).toBe(false);
 });
 
-it('waits longer for a process that runs than for one that is gone, and says so once', () => {
+it('a timeout is extended for a running process but not for a missing one, and that is reported once', () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const ended: string[] = [];

@@ -25,17 +25,17 @@ function shown(change: Record<string, string | number>): string {
 const state = (change: Record<string, string | number>) =>
   serviceStateOf('n-aaaaaaaa', unit, parseSystemdUnitStatus(shown(change)));
 
-it('shows a node that answers', () => {
+it('an active systemd unit is shown as running, with its pid and restarts', () => {
   const running = { nodeId: 'n-aaaaaaaa', state: 'running', pid: 412, restarts: 2, reason: null };
   expect(state({ NRestarts: 2 })).toEqual(running);
 });
 
-it('shows what a node that starts is at', () => {
+it('a starting unit is shown with the progress that the node reports', () => {
   const starting = { ActiveState: 'activating', SubState: 'start', StatusText: 'it executes its log: slot 1 = 1 of 9' };
   expect(state(starting)).toMatchObject({ state: 'running', reason: 'it executes its log: slot 1 = 1 of 9' });
 });
 
-it('says why a node is down', () => {
+it('a failed unit is shown with the reason for its exit', () => {
   const down = { ActiveState: 'failed', SubState: 'failed', MainPID: 0 };
   const why = (change: Record<string, string | number>) => state({ ...down, ...change });
   const exit = (status: number) => why({ Result: 'exit-code', ExecMainCode: 1, ExecMainStatus: status }).reason;
@@ -53,7 +53,7 @@ it('says why a node is down', () => {
   expect(why({ Result: 'something-new' }).reason).toMatch(/something-new/);
 });
 
-it('tells a pause before the next start from a start', () => {
+it('a unit that waits for its automatic restart is shown as restarting', () => {
   for (const SubState of ['auto-restart', 'auto-restart-queued'])
     expect(
       state({
@@ -67,7 +67,7 @@ it('tells a pause before the next start from a start', () => {
     ).toMatchObject({ state: 'restarting', pid: null, reason: 'the node exited with code 1 (crashed)' });
 });
 
-it('tells a stopped node from one that systemd does not know', () => {
+it('a stopped unit is distinguished from a unit that systemd does not know', () => {
   const inactive = { ActiveState: 'inactive', SubState: 'dead', MainPID: 0 };
   expect(state(inactive)).toMatchObject({ state: 'stopped', reason: null });
   expect(state({ ...inactive, LoadState: 'not-found' })).toMatchObject({
@@ -76,7 +76,7 @@ it('tells a stopped node from one that systemd does not know', () => {
   });
 });
 
-it('does not take silence for a stopped node', () => {
+it('empty or incomplete systemctl output is an error, not a stopped node', () => {
   expect(() => parseSystemdUnitStatus('')).toThrow(/did not report/);
   expect(() => parseSystemdUnitStatus('MainPID=0\nLoadState=loaded\n')).toThrow(/did not report/);
 });
@@ -87,6 +87,6 @@ it.each([
   [{ Result: 'signal', ExecMainCode: 2, ExecMainStatus: 5 }, 'signal'],
   [{ Result: 'oom-kill' }, 'outOfMemory'],
   [{ Result: 'something-new' }, 'unknown'],
-])('gives %j the exit reason %s', (change, exitReason) => {
+])('a failed unit with %j has the exit reason %s', (change, exitReason) => {
   expect(state({ ActiveState: 'failed', SubState: 'failed', MainPID: 0, ...change }).exitReason).toBe(exitReason);
 });

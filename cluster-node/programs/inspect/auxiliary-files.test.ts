@@ -46,7 +46,7 @@ const quarantine: Quarantine = {
   isOver: false,
 };
 
-test('a sound folder shows its snapshots, newest first, and no notes', async () => {
+test('inspect lists the snapshots of an intact directory, newest first, and no auxiliary files', async () => {
   const report = await inspect();
   expect(report).toMatchObject({ verdict: 'sound', knownDisks: null, quarantine: null, incoming: [] });
   expect(report.snapshots).toEqual(
@@ -68,14 +68,14 @@ test.each([
     /./,
   ],
   ['another cluster', () => snapshot(2048, 'c-other001'), /holds slot 2048 of the cluster c-other001/],
-])('a snapshot with %s is told of', async (_, harm, what) => {
+])('inspect reports a snapshot with %s as damaged', async (_, harm, what) => {
   await harm();
   const report = await inspect();
   expect(report).toMatchObject({ verdict: 'faulty', reason: expect.stringContaining(`${fileOf(2048)} is damaged`) });
   expect(report.snapshots.map(({ damage }) => damage)).toEqual([expect.stringMatching(what), null]);
 });
 
-test('a snapshot on its way is listed and harms nothing', async () => {
+test('inspect lists a partly fetched snapshot, and still calls the directory sound', async () => {
   const store = await openSnapshotStore({ dataDir, clusterId });
   const incoming = await store.receive({ slot: 4096, sha256: 'a'.repeat(64), fileBytes: 100 });
   await incoming.append(0, [new Uint8Array(60)]);
@@ -83,7 +83,7 @@ test('a snapshot on its way is listed and harms nothing', async () => {
   expect(await inspect()).toMatchObject({ verdict: 'sound', incoming: [{ sizeBytes: 60 }] });
 });
 
-test('the note of the others’ disks is read and checked', async () => {
+test('inspect shows the file of known peer disks, and reports it if it is damaged', async () => {
   const disk = { incarnation: '0123456789abcdef', syncedUpTo: 7 };
   writeFileSync(join(dataDir, 'peers.json'), encodePeerDisks({ 2: disk }));
   expect(await inspect()).toMatchObject({
@@ -99,7 +99,7 @@ test('the note of the others’ disks is read and checked', async () => {
   expect(knownDisks).toEqual({ contents: null, damage: expect.stringContaining('fails verification') });
 });
 
-test('a quarantine is told of: in force, over, damaged', async () => {
+test('inspect reports a quarantine that is in force, over, or has a damaged file', async () => {
   const path = join(dataDir, 'quarantine.json');
   writeFileSync(path, encodeQuarantine(quarantine));
   expect(await inspect()).toMatchObject({
@@ -113,7 +113,7 @@ test('a quarantine is told of: in force, over, damaged', async () => {
   expect(await inspect()).toMatchObject({ verdict: 'faulty', quarantine: { contents: null } });
 });
 
-test('a folder where a file should be refuses', async () => {
+test('inspect reports that a node would refuse a directory in the place of a file', async () => {
   rmSync(join(dataDir, 'synced'));
   mkdirSync(join(dataDir, 'synced'));
   expect(await inspect()).toMatchObject({
@@ -122,7 +122,7 @@ test('a folder where a file should be refuses', async () => {
   });
 });
 
-test('a file that no node has made so large is not read', async () => {
+test('inspect reports an implausibly large file without reading it', async () => {
   writeFileSync(join(dataDir, 'quarantine.json'), '');
   truncateSync(join(dataDir, 'quarantine.json'), 5e9);
   expect(await inspect()).toMatchObject({
@@ -131,12 +131,12 @@ test('a file that no node has made so large is not read', async () => {
   });
 });
 
-test('a path that is no folder is told as wrong use', async () => {
+test('inspect refuses a --data path that is not a directory', async () => {
   for (const path of [join(folder, 'nowhere'), join(dataDir, 'superblock')])
     await expect(runInspectCommand(['--data', path])).rejects.toThrow(`--data ${path}: no such directory`);
 });
 
-test('what goes while one looks is passed over, and a link that leads nowhere is not', () => {
+test('the file type check skips files that vanish meanwhile, but refuses a broken link', () => {
   writeFileSync(join(dataDir, 'peers.json.tmp'), '');
   const seen: string[] = [];
   const vanish = (path: string, expected: 'file' | 'folder') => {
@@ -150,7 +150,7 @@ test('what goes while one looks is passed over, and a link that leads nowhere is
   expect(() => checkFileTypes(dataDir)).toThrow(/disk-failed cannot be accessed and may be a broken link/);
 });
 
-test('a folder of a node without its log says to replace the node, and one that is none does not', async () => {
+test('inspect advises replacing a node that lacks its log, but not if the superblock is missing too', async () => {
   rmSync(join(dataDir, 'log'), { recursive: true });
   const words = async () => formatDataFolderReport(await inspect(), null);
   expect(await words()).toMatch(/superblock {4}4 of 4 copies intact[^]*verdict {7}refuses[^]*replace the node/);
@@ -160,7 +160,7 @@ test('a folder of a node without its log says to replace the node, and one that 
   expect(nobodys).not.toContain('replace the node');
 });
 
-test('a note of known disks that names none is told as nobody met', async () => {
+test('inspect says that no member has connected yet if the file of known disks is empty', async () => {
   writeFileSync(join(dataDir, 'peers.json'), encodePeerDisks({}));
   expect(formatDataFolderReport(await inspect(), null)).toContain('known disks   no other member has connected yet');
 });

@@ -5,7 +5,7 @@ it.each([
   [[], 'Specify enter or exit.'],
   [['enter', '--force'], 'enter does not take --force.'],
   [['enter', '--for', 'long'], '--for: specify a whole number and a unit, such as 90s, 30m or 2h.'],
-])('says what is wrong with %j', async (argv, said) => {
+])('the maintenance command refuses the arguments %j with the reason and its usage', async (argv, said) => {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   onTestFinished(() => write.mockRestore());
   expect(await runMaintenanceCommand(argv)).toBe(2);

@@ -108,7 +108,7 @@ async function kindOf(result: Promise<MaintenanceLockResult>) {
   return (await result).kind;
 }
 
-test('of five nodes that ask at once over lossy links, at most one gets the turn, and the losers leave none behind', async () => {
+test('of five nodes that ask at once over lossy links, at most one gets the lock, and no loser holds it', async () => {
   let wins = 0;
   for (let seed = 1; seed <= 40; seed += 1) {
     const site = new Site(5, seed);
@@ -124,7 +124,7 @@ test('of five nodes that ask at once over lossy links, at most one gets the turn
   expect(wins).toBeGreaterThan(5);
 });
 
-test('a turn outlives a restart of all nodes, is never shortened, and ends at its deadline', async () => {
+test('the maintenance lock survives a restart of all nodes, is never shortened, and expires on time', async () => {
   const site = new Site(3);
   expect(await site.take(2, { ...REQUEST, forMs: 70_000 })).toBe('done');
   expect(await site.take(2, { ...REQUEST, forMs: 10_000 })).toBe('done');
@@ -141,7 +141,7 @@ test.each([
     'fullDisks',
     'node-2 cannot store the maintenance lock, because the disk with its own files is full (ENOSPC: /var/lib/synod)',
   ],
-] as const)('a refusal names the obstacle of a node in the set "%s"', async (state, obstacle) => {
+] as const)('a refused maintenance lock names the problem of a node in the state "%s"', async (state, obstacle) => {
   const site = new Site(3);
   site[state].add(2);
   const result = site.turn(3).take(REQUEST);
@@ -149,7 +149,7 @@ test.each([
   expect(await result).toMatchObject({ reason: `orders would lose its quorum without node-3: ${obstacle}.` });
 });
 
-test.each(['down', 'behind', 'fullDisks'] as const)('a node in the set "%s" is not counted on', async (state) => {
+test.each(['down', 'behind', 'fullDisks'] as const)('a node in the state "%s" counts for no quorum', async (state) => {
   const [three, five] = [new Site(3), new Site(5)];
   for (const site of [three, five]) site[state].add(3);
   expect(await three.take(2)).toBe('wouldLoseQuorum');
@@ -158,12 +158,12 @@ test.each(['down', 'behind', 'fullDisks'] as const)('a node in the set "%s" is n
   expect(await five.take(2)).toBe('done');
 });
 
-test('two voters have none to spare, and nothing is promised for an unknown node', async () => {
+test('the maintenance lock is refused with only two voters, and for an unknown node', async () => {
   expect(await new Site(2).take(2)).toBe('tooFewVoters');
   expect(await kindOf(new Site(3).turn(4, 1).take(REQUEST))).toBe('noAnswer');
 });
 
-test('the leader gets the turn only once another node leads', async () => {
+test('the leader gets the maintenance lock only once another node leads', async () => {
   const site = new Site(3);
   site.handsOver = false;
   expect([await site.take(1), site.holders]).toEqual(['stillLeads', [0, 0, 0]]);
@@ -171,14 +171,14 @@ test('the leader gets the turn only once another node leads', async () => {
   expect([await site.take(1), site.leader]).toEqual(['done', 2]);
 });
 
-test('asking again checks again, and a refusal then keeps the turn', async () => {
+test('a repeated request for the lock is checked again, and its refusal does not release the lock', async () => {
   const site = new Site(3);
   await site.take(2);
   site.behind.add(3);
   expect([await site.take(2), site.holders]).toEqual(['wouldLoseQuorum', [2, 2, 2]]);
 });
 
-test('a call that fails does not end the turn that another node has confirmed meanwhile', async () => {
+test('a failed request does not release the lock that another node has confirmed meanwhile', async () => {
   const site = new Site(3);
   site.unanswered.add(2);
   const failing = site.turn(2).take(REQUEST);
@@ -187,7 +187,7 @@ test('a call that fails does not end the turn that another node has confirmed me
   expect(await site.take(3)).toBe('held');
 });
 
-test('two hosts that each ask through all nodes never both get the turn', async () => {
+test('two hosts that each ask through all nodes never both get the maintenance lock', async () => {
   let wins = 0;
   for (let seed = 1; seed <= 60; seed += 1) {
     const [site, random] = [new Site(5, seed), new Random(seed)];
@@ -207,7 +207,7 @@ test('two hosts that each ask through all nodes never both get the turn', async 
   expect(wins).toBeGreaterThan(40);
 });
 
-test('a node that has missed the extension and the end of a turn does not bring it back', async () => {
+test('a node that missed the extension and the release of the lock does not bring it back', async () => {
   const site = new Site(5);
   await site.take(2);
   site.down.add(5);
@@ -217,7 +217,7 @@ test('a node that has missed the extension and the end of a turn does not bring 
   expect(site.holders).toEqual([0, 0, 0, 0, 0]);
 });
 
-test('another node acts for a dead host, which learns of it when it is back', async () => {
+test('another node takes and releases the lock for a dead host, which learns of it on its return', async () => {
   const site = new Site(3);
   site.down.add(3);
   expect(await kindOf(site.turn(3, 1).take(REQUEST))).toBe('done');
@@ -232,14 +232,14 @@ test('another node acts for a dead host, which learns of it when it is back', as
   expect(site.holders).toEqual([0, 0, 0]);
 });
 
-test('a host of two clusters keeps no turn if one of them refuses', async () => {
+test('a host in two clusters keeps neither maintenance lock if one cluster refuses', async () => {
   const [free, taken] = [new Site(3), new Site(3)];
   await taken.take(3);
   expect(await kindOf(acquireMaintenanceLocks([free.turn(2), taken.turn(2)], REQUEST))).toBe('held');
   expect(free.holders).toEqual([0, 0, 0]);
 });
 
-test('a command that gives up leaves the turn that another command for the same host relies on', async () => {
+test('a command that gives up keeps the lock that another command for the same host relies on', async () => {
   const site = new Site(3);
   const second = Promise.withResolvers<MaintenanceLockResult>();
   const givingUp = acquireMaintenanceLocks(
@@ -252,7 +252,7 @@ test('a command that gives up leaves the turn that another command for the same 
   expect([await kindOf(givingUp), await site.take(3)]).toEqual(['held', 'held']);
 });
 
-test('without a quorum, a release names the nodes that are missing', async () => {
+test('without a quorum, a release of the lock names the nodes that are missing', async () => {
   const site = new Site(3);
   await site.take(2);
   site.down.add(1).add(3);
@@ -269,7 +269,7 @@ async function soon(result: Promise<MaintenanceLockResult>) {
   return Promise.race([result, vi.advanceTimersByTimeAsync(1000).then(() => null)]);
 }
 
-test('a stop excludes other stops and maintenance until it ends by itself, and is no maintenance', async () => {
+test('the lock for a stop excludes other stops and maintenance until it expires, and is no maintenance', async () => {
   const site = new Site(5);
   expect(await soon(site.turn(1, 2).take(STOP))).toMatchObject({ kind: 'done', isChanged: true });
   await vi.advanceTimersByTimeAsync(2000);
@@ -281,7 +281,7 @@ test('a stop excludes other stops and maintenance until it ends by itself, and i
   expect(await site.take(3, STOP)).toBe('done');
 });
 
-test('a stop needs a quorum of the others, among which an injected fault is no obstacle', async () => {
+test('the lock for a stop needs a quorum of the other nodes, including nodes with an injected fault', async () => {
   const site = new Site(3);
   site.faulted.add(3);
   expect(await site.take(2)).toBe('wouldLoseQuorum');
@@ -292,7 +292,7 @@ test('a stop needs a quorum of the others, among which an injected fault is no o
   expect(await soon(site.turn(2).take(STOP))).toMatchObject({ kind: 'wouldLoseQuorum', isIdle: true });
 });
 
-test('stops follow each other at once, also beside a silent member and one that missed the end of its turn', async () => {
+test('the next stop gets the lock at once, even if one member is silent and one missed the release', async () => {
   const site = new Site(5);
   site.down.add(5);
   const first = await soon(site.turn(2, 1).take(STOP));
@@ -304,7 +304,7 @@ test('stops follow each other at once, also beside a silent member and one that 
   expect(await soon(site.turn(3, 1).take(STOP))).toMatchObject({ kind: 'done' });
 });
 
-test('a stop leaves the maintenance of its node as it is, and is told of that of another', async () => {
+test("a stop keeps its own node's maintenance lock, and is refused during another node's maintenance", async () => {
   const site = new Site(3);
   await site.take(2);
   expect(await soon(site.turn(2).take(STOP))).toMatchObject({ kind: 'done', isChanged: false });

@@ -38,7 +38,7 @@ function clusterOf(seed: number, memberCount = 3) {
   return { world, nodes, pass, ballot, leader, starve, failoverMs };
 }
 
-it.each(SEEDS)('keeps its leader when all nodes stand still together (seed %i)', (seed) => {
+it.each(SEEDS)('a cluster keeps its leader when all nodes pause together (seed %i)', (seed) => {
   const { nodes, pass, ballot, leader, failoverMs } = clusterOf(seed);
   const before = ballot();
   for (const ms of [1000, 5000, 5000]) {
@@ -49,7 +49,7 @@ it.each(SEEDS)('keeps its leader when all nodes stand still together (seed %i)',
   expect(failoverMs('silence')).toBeLessThan(600);
 });
 
-it.each(SEEDS)('keeps its leader on starved hosts, and still replaces a killed one at once (seed %i)', (seed) => {
+it.each(SEEDS)('a starved cluster keeps its leader, but replaces a killed leader at once (seed %i)', (seed) => {
   const { ballot, starve, failoverMs } = clusterOf(seed);
   const before = ballot();
   for (const longestMs of [220, 500, 1200]) starve(10, longestMs);
@@ -60,20 +60,20 @@ it.each(SEEDS)('keeps its leader on starved hosts, and still replaces a killed o
 it.each([
   { quietMs: 0, limitMs: 1700 },
   { quietMs: 30_000, limitMs: 600 },
-])('replaces a silent leader within $limitMs ms, $quietMs ms after the stalls', ({ quietMs, limitMs }) => {
+])('a silent leader is replaced within $limitMs ms, $quietMs ms after the last stalls', ({ quietMs, limitMs }) => {
   const { pass, starve, failoverMs } = clusterOf(1);
   starve(10, 1200);
   pass(quietMs);
   expect(failoverMs('silence')).toBeLessThan(limitMs);
 });
 
-it.each(SEEDS)('elects a leader although every sync takes a second (seed %i)', (seed) => {
+it.each(SEEDS)('a cluster elects a leader although every sync takes a second (seed %i)', (seed) => {
   const { nodes, failoverMs } = clusterOf(seed);
   for (const node of nodes) node.strain.delayDisk(1000, 100_000);
   expect(failoverMs('kill')).toBeLessThan(5000);
 });
 
-it.each(SEEDS)('elects one of two quick nodes that need the promise of a slow one (seed %i)', (seed) => {
+it.each(SEEDS)("one of two fast nodes is elected although it needs a slow node's promise (seed %i)", (seed) => {
   const { nodes, leader, failoverMs } = clusterOf(seed, 5);
   const [dead, slow] = nodes.filter((node) => node !== leader());
   dead?.crash();
@@ -81,7 +81,7 @@ it.each(SEEDS)('elects one of two quick nodes that need the promise of a slow on
   expect(failoverMs('kill')).toBeLessThan(5000);
 });
 
-it('sends half as many heartbeats while little is written and nothing is lost', () => {
+it('a cluster sends half as many heartbeats while little is written and nothing is lost', () => {
   const { world, pass, leader } = clusterOf(1);
   const messagesInASecond = (lostEvery = Number.POSITIVE_INFINITY) => {
     let count = 0;
@@ -105,7 +105,7 @@ it('sends half as many heartbeats while little is written and nothing is lost', 
 it.each([
   ['kill', 200],
   ['silence', 600],
-] as const)('replaces the leader of an idle cluster after %s within %i ms', (how, limitMs) => {
+] as const)('the leader of an idle cluster is replaced after %s within %i ms', (how, limitMs) => {
   for (const seed of SEEDS) {
     const { pass, failoverMs } = clusterOf(seed);
     pass(4000 + 30 * seed);

@@ -21,7 +21,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 const bounds = { fileBytes: 100, files: 3 };
 
-it('keeps at most three files while the writer goes on with its descriptor', async () => {
+it('log rotation keeps at most three files, and the writer keeps using its descriptor', async () => {
   const fd = openLogFile(path);
   if (fd === null) throw new Error('no log');
   for (let round = 1; round <= 5; round++) {
@@ -37,7 +37,7 @@ it('keeps at most three files while the writer goes on with its descriptor', asy
   expect(await rotateLog(path, bounds)).toBe(false);
 });
 
-it('gives the lines written since a moment, also when the log was turned over since', async () => {
+it('the log lines since an offset are returned, also if the log was rotated since', async () => {
   appendSupervisorLine(path, 'info', 'before');
   const offset = logFileSize(path);
   appendFileSync(path, 'one\ntwo\nthree\n');
@@ -49,7 +49,7 @@ it('gives the lines written since a moment, also when the log was turned over si
   expect(lastLogLinesSince(join(folder, 'absent'), 0, 2)).toEqual([]);
 });
 
-it('takes the words out of a line of either process, and leaves any other line as it is', () => {
+it('the message is extracted from a JSON log line, and any other line is left as it is', () => {
   appendSupervisorLine(path, 'warn', 'it is cold');
   expect(logLineMessage(readFileSync(path, 'utf8'))).toBe('it is cold');
   for (const line of ['plain', 'null', '{"half', '{"msg":5}']) expect(logLineMessage(line)).toBe(line);

@@ -44,7 +44,7 @@ const note = (pause: Partial<NodePause>) =>
   });
 const isNoted = () => existsSync(join(nodeDir, nodeLayout.pause));
 
-it('leaves a node stopped that is held, or that somebody else has stopped', async () => {
+it('a paused node is not resumed while its holder lives, or if no pause is recorded', async () => {
   expect(await endAbandonedNodePause(nodeDir)).toBeNull();
   note({});
   expect(await endAbandonedNodePause(nodeDir)).toBeNull();
@@ -55,14 +55,14 @@ it('leaves a node stopped that is held, or that somebody else has stopped', asyn
 it.each<[string, Partial<NodePause>]>([
   ['its holder is gone', { holder: gone }],
   ['its holder has missed the deadline', { untilUptimeMs: hostUptimeMs() - 1000 }],
-])('lets a node go on when %s', async (_, pause) => {
+])('a paused node is resumed when %s', async (_, pause) => {
   note(pause);
   expect(await endAbandonedNodePause(nodeDir)).toMatchObject({ faultId: 'f-aaaaaaaa' });
   await until('the end of the stop', () => !isProcessSuspended(node));
   expect(isNoted()).toBe(false);
 });
 
-it('lets a node go on when its holder was killed and is still giving back its memory', async () => {
+it('a paused node is resumed when its holder was killed and is still freeing its memory', async () => {
   // Freeing a large buffer keeps a process in this state for some tens of milliseconds.
   const large = spawn('dd', ['if=/dev/zero', 'bs=400M'], { stdio: ['ignore', 'pipe', 'ignore'] });
   await once(large.stdout, 'readable');
@@ -72,14 +72,14 @@ it('lets a node go on when its holder was killed and is still giving back its me
   expect(await endAbandonedNodePause(nodeDir)).toMatchObject({ faultId: 'f-aaaaaaaa' });
 });
 
-it('leaves another process alone that has got the pid meanwhile', async () => {
+it('ending an abandoned pause does not resume another process that has reused the pid', async () => {
   note({ holder: gone, node: { ...node, startTime: '1' } });
   expect(await endAbandonedNodePause(nodeDir)).toBeNull();
   expect(isProcessSuspended(node)).toBe(true);
   expect(isNoted()).toBe(false);
 });
 
-it('removes only the note of the pause that is named', () => {
+it('the pause file is removed only for the holder that wrote it', () => {
   note({});
   removeNodePauseFile(nodeDir, { holder: gone });
   expect(isNoted()).toBe(true);

@@ -8,11 +8,11 @@ const captured =
   '11001 (cat) R 10988 10988 6195 0 -1 4194304 103 0 0 0 0 0 0 0 20 0 1 0 181549 3133440 416 18446744073709551615 ' +
   '94035898855424 94035898875305 140733837258656 0 0 0 0 0 0 0 0 0 17 1 0 0 0 0 0 0';
 
-it('reads state and start time of a captured stat line', () => {
+it('the /proc stat parser reads the state and start time from a captured line', () => {
   expect(parseProcessStat(captured)).toEqual({ state: 'R', flags: 4194304, cpuTicks: 0, startTime: '181549' });
 });
 
-it('is not misled by brackets and spaces in the command', () => {
+it('the /proc stat parser is not misled by brackets and spaces in the command', () => {
   expect(parseProcessStat(captured.replace('(cat)', '(a) S 1 (b)'))).toEqual({
     state: 'R',
     flags: 4194304,
@@ -21,16 +21,16 @@ it('is not misled by brackets and spaces in the command', () => {
   });
 });
 
-it('adds user and system time', () => {
+it('the /proc stat parser adds user and system time', () => {
   expect(parseProcessStat(captured.replace('103 0 0 0 0 0', '103 0 0 0 7 2'))?.cpuTicks).toBe(9);
 });
 
-it('refuses what is no stat line', () => {
+it('the /proc stat parser returns null for an empty or truncated line', () => {
   expect(parseProcessStat('')).toBeNull();
   expect(parseProcessStat('1 (init) S 0')).toBeNull();
 });
 
-it('never signals a process that merely has the pid', async () => {
+it('a signal is never sent to a process with the same pid but another start time or boot', async () => {
   const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)'], { stdio: 'ignore' });
   try {
     const identity = identifyProcess(child.pid ?? 0);

@@ -55,13 +55,13 @@ describe.each([
       `^bad ${subject}: It stores node data and is ${state}\\. The drive that was \\w+ \\(QEMU HARDDISK, serial number ${name}A\\) is missing\\.$`,
     );
 
-  it('is followed down to its drives', async () => {
+  it('is traced through its layers to its drives', async () => {
     const devices = await after(kernel(`${name}-sound`));
     expect(shape(devices)).toBe(chain);
     expect(devices.layers.filter(({ state }) => state !== 'online')).toEqual([]);
   });
 
-  it('names the pulled drive until the rebuild is done', async () => {
+  it('is reported with the name of the pulled drive until the rebuild is done', async () => {
     const [sound, pulled, rebuilding] = [
       kernel(`${name}-sound`),
       kernel(`${name}-pulled`),
@@ -73,14 +73,14 @@ describe.each([
     expect(await said(sound, pulled, rebuilding, sound)).toBe('');
   });
 
-  it('is found degraded without root, and by a node that never saw it whole', async () => {
+  it('is reported as degraded without root, and by a node that never saw it intact', async () => {
     expect(await said(kernel(`${name}-sound`, withoutTools), kernel(`${name}-pulled`, withoutTools))).toMatch(
       lost('degraded'),
     );
     expect(await said(kernel(`${name}-pulled`))).toContain(`bad ${subject}`);
   });
 
-  it('has counters for its charts', async () => {
+  it('has I/O counters for the charts', async () => {
     const roots = kernel(`${name}-sound`);
     const mount = (await mountAt(DATA, roots))!;
     const all = parseDiskCounters(readFileSync(`${roots.proc}/diskstats`, 'utf8'));
@@ -88,7 +88,7 @@ describe.each([
   });
 });
 
-it('names the drive under a leg that has failed in its place, also when dmsetup stops answering', async () => {
+it('a failed mirror leg is reported with its drive, and stays degraded when dmsetup stops answering', async () => {
   const [failed, silent] = [
     kernel('lvm-sound', (text) => text.replace(' AA ', ' AD ')),
     kernel('lvm-sound', withoutTools),
@@ -99,13 +99,13 @@ it('names the drive under a leg that has failed in its place, also when dmsetup 
   expect((await after(silent)).layers[1]).toMatchObject({ state: 'unknown' });
 });
 
-it('only warns of the first synchronisation of a mirror', async () => {
+it('the first synchronisation of a mirror is only a warning', async () => {
   expect(await said(kernel('lvm-sound', (text) => text.replace(/ AA \d+/, ' aa 0')))).toMatch(
     /^warn .*synchronised, 0 % done\.$/,
   );
 });
 
-it("calls a controller's volume unknown, and nothing missing where the kernel shows no devices", async () => {
+it("a RAID controller's volume, and a mount without devices in /sys, have the state unknown", async () => {
   const states = async (edit: Edit) => (await after(kernel('lvm-sound', edit))).layers.map(({ state }) => state);
   expect((await states((text) => text.replaceAll('QEMU HARDDISK', 'PERC H730P Mini'))).at(-1)).toBe('unknown');
   expect(await states((text) => text.replaceAll(/^\/sys.*\n/gm, ''))).toEqual(['unknown']);
@@ -119,7 +119,7 @@ it.each([
   ['ThinkSystem M.2', 'unknown'],
   ['Dell Ent NVMe CM6 RI 1.92TB', 'online'],
   ['MR000480GXBGH', 'online'],
-])('a disk of the model %s is %s', async (model, state) => {
+])('a disk of the model %s has the state %s', async (model, state) => {
   const { layers } = await after(kernel('lvm-sound', (text) => text.replaceAll('QEMU HARDDISK', model)));
   expect(layers.at(-1)?.state).toBe(state);
 });
@@ -132,13 +132,13 @@ it.each([
   ['md-pulled', 'resync=DELAYED', 'check', 'degraded'],
   ['md-pulled', 'check =  1.0%', 'check', 'degraded'],
   ['md-pulled', 'resync=DELAYED', 'recover', 'rebuilding'],
-])('%s with "%s" and the action %s is %s', async (name, line, action, state) => {
+])('the array %s with "%s" in mdstat and the action %s is %s', async (name, line, action, state) => {
   const added = `U]\n/proc/mdstat:      \t${line}\n/sys/class/block/md0/md/sync_action:${action}\n`;
   const { layers } = await after(kernel(name, (text) => text.replace('U]\n', added)));
   expect(layers.find(({ kind }) => kind === 'md')?.state).toBe(state);
 });
 
-it('reports the data errors of a pool, and does not call a pool online without having looked for them', async () => {
+it("a ZFS pool's data errors are reported, and its state is unknown if they cannot be checked", async () => {
   const damaged: Edit = (text) => text.replace('No known data errors', "3 data errors, use '-v' for a list");
   expect(await said(kernel('zfs-sound', damaged))).toMatch(
     /^bad ZFS pool tank: .*corrupted\. ZFS reports 3 data errors\.$/,
@@ -147,13 +147,13 @@ it('reports the data errors of a pool, and does not call a pool online without h
   expect((await after(kernel('zfs-sound', withoutTools))).layers[1]?.state).toBe('unknown');
 });
 
-it('misses a path that multipathd has dropped', async () => {
+it('a multipath device is degraded while multipathd has dropped one of its paths', async () => {
   const [sound, pulled] = [kernel('multipath-sound'), kernel('multipath-pulled')];
   expect(await said(sound, pulled, pulled)).toMatch(/^bad multipath device mpatha: .*degraded/);
   expect(await said(sound, pulled, sound)).toBe('');
 });
 
-it("counts ZFS' cache above its minimum as available memory", () => {
+it('the ZFS cache above its minimum counts as available memory', () => {
   const { proc } = kernel('zfs-sound', (text) =>
     text.replace(/(:size +4 +)\d+/, '$15120').replace(/(:c_min +4 +)\d+/, '$11024'),
   );
@@ -161,7 +161,7 @@ it("counts ZFS' cache above its minimum as available memory", () => {
   expect(parseMeminfo('MemTotal: 9 kB\nMemAvailable: 1 kB', arcstats).availableBytes).toBe(5120);
 });
 
-describe('network cards', () => {
+describe('the network card check', () => {
   const card: NetworkCard = { name: 'eth1', link: 'up', bond: 'bond0', speed: 1000, bestSpeed: 1000, errors: 500 };
   /** The readings are four minutes apart. */
   function judged(...readings: Partial<NetworkCard>[][]): string[] {
@@ -173,7 +173,7 @@ describe('network cards', () => {
     ).map(({ text }) => text);
   }
 
-  it('finds a pulled cable', async () => {
+  it('reports a bond with a pulled cable', async () => {
     expect(networkCardProblems((await after(kernel('bond-pulled'))).cards)).toMatchObject([
       { level: 'bad', subject: 'bond bond0', text: 'It has 1 of its 2 links: eth1 has no link.' },
     ]);
@@ -186,7 +186,7 @@ describe('network cards', () => {
     ['that the switch has suspended', ['1', '1', '13', '5'], true],
     ['in use at a switch without LACP', ['1', '1', '77', '1'], false],
     ['of an active-backup bond', ['', 'N/A', 'N/A', 'N/A'], false],
-  ])('judges a leg %s', async (_, [active, own, actor, partner], isLost) => {
+  ])('reports only an unusable bond link: one %s', async (_, [active, own, actor, partner], isLost) => {
     const files = [
       `bond0/bonding/ad_aggregator:${active}`,
       'eth1/carrier:1',
@@ -208,12 +208,12 @@ describe('network cards', () => {
     expect(networkCardProblems(mergeDeviceHistory(pulled, acceptedDeviceBaseline(pulled), 0).cards)).toEqual([]);
   });
 
-  it('misses a card that has left its bond, until another has its place', () => {
+  it('reports a card that has left its bond, until another card replaces it', () => {
     expect(judged([{}, { name: 'eth2' }], [{}], [{}])).toEqual(['It has 1 of its 2 links: eth2 has left the bond.']);
     expect(judged([{}, { name: 'eth2' }], [{}], [{}, { name: 'eth3' }])).toEqual([]);
   });
 
-  it('remembers a speed while the link is down', () => {
+  it('reports a drop in speed although the link was down in between', () => {
     expect(judged([{}], [{ link: 'down', speed: null }], [{ speed: 100 }])).toEqual([
       'It runs at 100 Mbit/s, down from 1 Gbit/s.',
     ]);

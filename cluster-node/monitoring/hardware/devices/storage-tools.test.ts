@@ -3,7 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { STORAGE_TOOL_END_MARKER } from '../../../shared/contract/host/storage-tools.ts';
 import { createStorageToolRunner } from './storage-tools.ts';
 
-it('asks nothing more while a tool hangs, and gives its late answer to nobody', async () => {
+it('no storage tool is run while one hangs, and the late output is discarded', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const shell = new Socket();

@@ -34,7 +34,7 @@ function pass(seconds: number) {
   });
 }
 
-test('a call is recent for five seconds, listed for a minute, and in the total for ever', () => {
+test('the meter counts a call as recent for five seconds, lists it for a minute, and keeps it in the total', () => {
   call('api');
   pass(4);
   expect(meter.sample(0).recent.calls).toEqual({ ok: 1 });
@@ -51,7 +51,7 @@ test('a write that reads too much counts as too large, and deep nesting as rejec
   expect(meter.totals().calls).toEqual({ tooLarge: 1, rejected: 1 });
 });
 
-test('a client fails from its first failure until it is served, or until a quiet minute has passed', () => {
+test('a client counts as failing from its first failure until it is served or is quiet for a minute', () => {
   const failingForMs = () => meter.sample(0).top.find(({ certificate }) => certificate === 'bad')?.failingForMs;
   const fail = () => call('bad', { error: etcdErrors.noSpace });
   fail();
@@ -67,7 +67,7 @@ test('a client fails from its first failure until it is served, or until a quiet
   expect([failingForMs(), meter.sample(0).failingForMs]).toEqual([0, 0]);
 });
 
-test('a watcher that gets events is served, unlike one that is only told of its end', () => {
+test('a watcher counts as served when it gets events, but not when it only gets its cancellation', () => {
   const watch = new GrpcMethodMeter('/etcdserverpb.Watch/Watch', { type: 'bidi_stream', isTimed: false });
   const client = { address: '10.0.0.1', certificate: 'api', user: null };
   const counted = new MeteredCall(meter, watch, { key: clientKey(client), client });
@@ -78,13 +78,13 @@ test('a watcher that gets events is served, unlike one that is only told of its 
   expect(meter.sample(1)).toMatchObject({ servedMsAgo: 0, top: [{ servedMsAgo: 0 }] });
 });
 
-test('a console that is served does not hide that no client is', () => {
+test('a successful call by a console does not count as serving clients', () => {
   call('api', { error: etcdErrors.noSpace });
   call(CONSOLE_USER);
   expect(meter.sample(0)).toMatchObject({ servedMsAgo: null, failingForMs: 0 });
 });
 
-test('the recorder gets each second once, and the lists of every five seconds with calls', () => {
+test('the meter gives the recorder figures each second, and traffic lists every five seconds with calls', () => {
   call('good');
   call('good', { error: etcdErrors.timeout });
   call('bad', { error: etcdErrors.timeout });
@@ -97,7 +97,7 @@ test('the recorder gets each second once, and the lists of every five seconds wi
   expect(seconds.flatMap(({ traffic }, at) => (traffic === null ? [] : at))).toEqual([4]);
 });
 
-test('the rare client with the most bytes, and the one with errors, are listed beside the busiest', () => {
+test('the top clients include the one with the most bytes and the one with errors, beside the busiest', () => {
   for (let client = 0; client < 30; client++) for (let at = 0; at < 5; at++) call(`busy-${client}`);
   call('large', { bytes: 1e6 });
   call('refused', { error: etcdErrors.tooManyRequests });
@@ -107,7 +107,7 @@ test('the rare client with the most bytes, and the one with errors, are listed b
   expect(names.length).toBeLessThanOrEqual(9);
 });
 
-test('a flood of names leaves the lists bounded and loses no call', () => {
+test('thousands of client names and prefixes leave the traffic lists bounded, and every call is counted', () => {
   for (let at = 0; at < 5000; at++) call(`client-${at}`, { prefix: `folder-${at}/` });
   const traffic = clientTrafficSchema.parse(meter.traffic(0));
   for (const list of [traffic.clients, traffic.prefixes])
@@ -117,7 +117,7 @@ test('a flood of names leaves the lists bounded and loses no call', () => {
   expect(sumCounts(clientsSampleSchema.parse(meter.sample(0)).total.calls)).toBe(5000);
 });
 
-test('one slow kind of request takes one row, with its worst case and its time', () => {
+test('the list of slowest requests has one row for each kind, with its longest duration and its time', () => {
   call('api', { ms: 80, prefix: 'b/' });
   for (const ms of [300, 500, 400]) call('api', { ms });
   pass(7);

@@ -26,12 +26,12 @@ it.each([
   [who('shop', 'ann'), 'denied', 'shop as ann at 10.0.0.9'],
   [who(null), 'aborted', 'shop as ann at 10.0.0.9'],
   [who('laptop'), 'revoked', 'laptop at 10.0.0.9'],
-] as const)('names the client behind refusal %#, until it gives up', (refused, failure, client) => {
+] as const)('refusal %# is reported with its client until the client stops trying', (refused, failure, client) => {
   const lockouts = afterRefusing(refused, failure);
   expect([lockouts.read(10_000), lockouts.read(20_001)]).toEqual([[{ client, failure }], []]);
 });
 
-it('blames nobody for a stranger, for a borrowed name, or for an outage', () => {
+it('no lockout is reported for an unknown client, for a borrowed name, or during an outage', () => {
   const stranger = afterRefusing(who('scanner'), 'untrusted');
   expect([stranger.read(10_000), stranger.refusesOnlyStrangers]).toEqual([[], true]);
   expect(afterRefusing(who(null, null, '10.9.9.9'), 'noCertificate').read(10_000)).toEqual([]);
@@ -40,7 +40,7 @@ it('blames nobody for a stranger, for a borrowed name, or for an outage', () => 
   expect(afterRefusing(who('shop', 'ann'), 'unavailable').read(10_000)).toEqual([]);
 });
 
-it('finds a client among any number of strangers, and forgets that when it is served', () => {
+it('a locked-out client is reported among 1,000 unknown clients, until it is served again', () => {
   const lockouts = new ClientLockoutTracker();
   lockouts.served(who('shop'), 0);
   for (let count = 0; count < 1000; count++) lockouts.failed(who(`stranger ${count}`), 'untrusted', 0);
@@ -50,7 +50,7 @@ it('finds a client among any number of strangers, and forgets that when it is se
   expect(lockouts.read(6000)).toEqual([]);
 });
 
-it('finds a writer that may still read', () => {
+it('a client whose writes are denied is reported as locked out although its reads succeed', () => {
   const lockouts = new ClientLockoutTracker();
   const write = { ...who('shop'), isWrite: true };
   lockouts.served(write, 0);
@@ -64,7 +64,7 @@ it('finds a writer that may still read', () => {
 it.each([
   [500, 4000],
   [499, 0],
-])('counts writes that time out after %i ms for %i ms, until one succeeds', (tookMs, writesTimeOutForMs) => {
+])('writes that time out after %i ms are reported for %i ms, until one succeeds', (tookMs, writesTimeOutForMs) => {
   const writes = new WriteFailureMonitor();
   for (const atMs of [1000, 3000, 5000]) writes.take('timedOut', atMs, tookMs);
   expect(writes.read(5000)).toEqual({ writesTimeOutForMs });
@@ -83,13 +83,13 @@ function failingAt(seconds: readonly number[], kind: ClientFailureKind, isServed
   }).join('');
 }
 
-it.each(['tooLarge', 'denied'] as const)('finds lasting errors (%s) among successes, but not a typo', (kind) => {
+it.each(['tooLarge', 'denied'] as const)('lasting errors (%s) among successes are reported, but not a few', (kind) => {
   expect(failingAt([0, 2, 4, 6, 8, 10], kind)).toBe('........########....');
   expect(failingAt([0, 3, 6, 9], kind)).not.toContain('#');
   expect(failingAt([0, 1, 2, 3, 4, 5], kind)).not.toContain('#');
 });
 
-it.each([true, false])('takes six denied commands for typos, but not seven (served in between: %s)', (isServed) => {
+it.each([true, false])('six denied commands are typos, but seven are reported (served between: %s)', (isServed) => {
   const lockouts = new ClientLockoutTracker();
   const command = { ...who('admin'), ordinal: 1 };
   lockouts.served(command, 0);
@@ -101,7 +101,7 @@ it.each([true, false])('takes six denied commands for typos, but not seven (serv
   expect([found.join(''), lockouts.deniesOnlyTypos]).toEqual(['0000001', isServed]);
 });
 
-it('finds a client that gets no responses, unless it is served in between', () => {
+it('a client whose calls time out is reported, unless it is served in between', () => {
   expect(failingAt([0, 2, 4], 'timedOut', false)).toBe('....###########.....');
   expect(failingAt([0, 2, 4, 6, 8, 10], 'timedOut')).not.toContain('#');
 });
@@ -109,7 +109,7 @@ it('finds a client that gets no responses, unless it is served in between', () =
 it.each([
   ['writes', true, [{ client: 'shop at 10.0.0.9', failure: 'timedOut' }]],
   ['reads', false, undefined],
-])('lets a successful read end only timeouts of reads: %s time out', (_, isWrite, failing) => {
+])('a successful read clears only timeouts of reads, when %s time out', (_, isWrite, failing) => {
   const lockouts = new ClientLockoutTracker();
   for (const atMs of [1000, 3000, 5000]) {
     lockouts.failed({ ...who('shop'), isWrite }, 'timedOut', atMs);

@@ -14,7 +14,7 @@ function put(user: string, changed: Partial<Parameters<ClientNeedsTracker['serve
   return { who, method: { name: 'KV/Put' }, keys: at('app/a'), isWrite: true, hasToken: false, ...figures, ...changed };
 }
 
-it('a client is forgotten after an hour, unless it is still connected', () => {
+it('a client is dropped from the list of recent clients after an hour, unless it is still connected', () => {
   const held = { ...clientOf('watcher'), connections: 1, watches: 1, leases: 0, bufferedBytes: 0 };
   const tracker = new ClientNeedsTracker(0, () => [held]);
   for (const user of ['job', 'watcher']) tracker.served(put(user), 0);
@@ -32,7 +32,7 @@ it('the largest request of a busy client counts for at least an hour, and at mos
   expect(peaks).toEqual([500, 9]);
 });
 
-it('too many prefixes count as any key, and too many clients mark the list as cut', () => {
+it('a client with too many prefixes counts as using any key, and too many clients truncate the list', () => {
   const tracker = new ClientNeedsTracker(0, () => []);
   for (let count = 0; count < 100; count++) tracker.served(put('app', { keys: at(`${count}/a`) }), 0);
   for (let count = 0; count < MAX_REMEMBERED_CLIENTS; count++) tracker.served(put(`user-${count}`), 0);
@@ -45,7 +45,7 @@ it('too many prefixes count as any key, and too many clients mark the list as cu
   ]);
 });
 
-it('a client has logged in until it has called for an hour without a token', () => {
+it('a client counts as logged in until it has called for an hour without a token', () => {
   const holdings = ['watcher', 'moved'].map((user) => ({
     ...clientOf(user),
     connections: 1,
@@ -68,7 +68,7 @@ function usesOf(method: string, ...requests: KeyedRequest[]) {
   return tracker.read(0).clients[0]?.uses.map((use) => `${use.method} ${use.prefix}`);
 }
 
-it('too many folders count as their parent, and leave other folders as they are', () => {
+it('a client that uses too many folders is recorded with their parent, and keeps its other folders', () => {
   const many = Array.from({ length: 100 }, (_, count) => at(`/registry/pods/${count}/a`));
   expect(usesOf('KV/Put', at('jobs/a/b/1'), ...many)).toEqual(['KV/Put jobs/a/b/', 'KV/Put /registry/pods/']);
 });

@@ -15,12 +15,12 @@ test.each([
   [`a/${'b'.repeat(70)}/c`, 'a/'],
 ])('the prefix of %s is "%s"', (key, prefix) => expect(prefixOfKey(Buffer.from(key))).toBe(prefix));
 
-test('more prefixes than the cache holds are never mixed up', () => {
+test('each key gets its own prefix even if there are more prefixes than the cache holds', () => {
   const names = Array.from({ length: 3000 }, (_, at) => `${at}/`);
   for (const _ of [1, 2]) expect(names.map((name) => prefixOfKey(Buffer.from(`${name}key`)))).toEqual(names);
 });
 
-test('sizes count current keys once, and the rest of many prefixes in one row', async () => {
+test('prefix sizes count each current key once, and sum up the smaller prefixes in one row', async () => {
   const store = new MvccStore();
   const put = (key: string, bytes: number) =>
     store.put({ key: Buffer.from(key), value: Buffer.alloc(bytes), lease: 0n });

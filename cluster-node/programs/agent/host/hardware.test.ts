@@ -19,8 +19,8 @@ const at = { device: '/dev/sda', type: 'auto' };
 const valueOf = (drive: ReturnType<typeof parseSmartctlDrive>, key: string) =>
   drive.attributes.find((attribute) => attribute.key === key)?.value;
 
-describe('what smartctl answers (captures)', () => {
-  it('of an ATA drive', () => {
+describe('parsing captured smartctl output', () => {
+  it('reads the model, health and attributes of an ATA drive', () => {
     const drive = parseSmartctlDrive(capture('smart-ata.json'), at);
     expect(drive).toMatchObject({
       type: 'sat',
@@ -33,40 +33,40 @@ describe('what smartctl answers (captures)', () => {
     expect(drive.attributes.find(({ key }) => key === 'ata-5')).toMatchObject({ normalised: 100, threshold: 36 });
   });
 
-  it('of an NVMe drive', () => {
+  it('reads the health, wear and media errors of an NVMe drive', () => {
     const drive = parseSmartctlDrive(capture('smart-nvme.json'), at);
     expect(drive).toMatchObject({ protocol: 'NVMe', celsius: 29, passed: true, unknown: null });
     expect([valueOf(drive, 'nvme-percentage-used'), valueOf(drive, 'nvme-media-errors')]).toEqual([16, 0]);
   });
 
-  it('of a SAS drive behind a MegaRAID controller', () => {
+  it('reads the health and defects of a SAS drive behind a MegaRAID controller', () => {
     const drive = parseSmartctlDrive(capture('smart-megaraid.json'), { device: '/dev/bus/0', type: 'megaraid,0' });
     expect(drive).toMatchObject({ type: 'megaraid,0', model: 'TOSHIBA AL15SEB24EQY', celsius: 32, passed: true });
     expect([valueOf(drive, 'scsi-grown-defects'), valueOf(drive, 'scsi-read-corrected')]).toEqual([0, 4]);
   });
 
-  it('of a virtual disk: nothing, and why', () => {
+  it('reports the health of a virtual disk as unknown, with the reason', () => {
     const drive = parseSmartctlDrive(capture('smart-virtual.json'), at);
     expect(drive).toMatchObject({ passed: null, unknown: 'smartctl says: /dev/vda: Unable to detect device type' });
     expect(parseSmartctlDrive('', at).unknown).toBe('the output of smartctl could not be parsed');
   });
 });
 
-describe('what smartctl answers (written after its sources)', () => {
-  it.each(['7.3', '7.4'])('of a SAS drive with flash, by version %s: errors and wear', (version) => {
+describe('parsing smartctl output that was derived from its source code', () => {
+  it.each(['7.3', '7.4'])('reads the errors and wear of a SAS flash drive from version %s', (version) => {
     const drive = parseSmartctlDrive(written(`smart-sas-ssd-${version}.json`), at);
     expect([valueOf(drive, 'scsi-percentage-used'), valueOf(drive, 'scsi-read-uncorrected')]).toEqual([87, 2]);
     expect(drive.isFlash).toBe(true);
   });
 
-  it('of a drive that packs several numbers into one', () => {
+  it('unpacks attributes in which a drive stores several numbers', () => {
     const drive = parseSmartctlDrive(written('smart-seagate-packed.json'), at);
     expect(['ata-5', 'ata-187', 'ata-190'].map((key) => valueOf(drive, key))).toEqual([0, 0, 55]);
     expect(drive.attributes.map(({ isPrefail }) => isPrefail)).toEqual([true, false, false, false]);
   });
 });
 
-describe('looking for drives', () => {
+describe('drive discovery', () => {
   const answers = (
     table: Readonly<Record<string, string>>,
     disks: { name: string; vendor: string; model: string }[],
@@ -85,7 +85,7 @@ describe('looking for drives', () => {
     return { parts: deps, asked };
   };
 
-  it('asks what smartctl finds by itself, and not the volume of its controller', async () => {
+  it("queries the drives that smartctl's scan lists, and not the controller's volume", async () => {
     const scan = {
       '--scan-open': capture('smart-scan-megaraid.json'),
       'megaraid,0 /dev/bus/0': capture('smart-megaraid.json'),
@@ -99,7 +99,7 @@ describe('looking for drives', () => {
     expect(asked).not.toContain('/dev/sda');
   });
 
-  it('asks behind a volume that the scan lists, and never calls the volume well', async () => {
+  it('queries the drives behind a listed RAID volume, and never reports the volume as healthy', async () => {
     const volume = { smartctl: {}, scsi_model_name: 'HPE LOGICAL VOLUME', smart_status: { passed: true } };
     const table = {
       '--scan-open': JSON.stringify({ devices: [{ name: '/dev/sda', type: 'scsi' }] }),
@@ -110,7 +110,7 @@ describe('looking for drives', () => {
     expect((await readDrives(parts)).found).toMatchObject([{ model: 'TOSHIBA AL15SEB24EQY' }]);
   });
 
-  it('tries the types of the controller where smartctl finds nothing', async () => {
+  it("tries the controller's device types if smartctl's scan finds nothing", async () => {
     const table = { 'megaraid,2 /dev/sda': capture('smart-megaraid.json') };
     const { parts, asked } = answers(table, [{ name: 'sda', vendor: 'AVAGO', model: 'MR9361' }]);
     const { found } = await readDrives(parts);
@@ -118,7 +118,7 @@ describe('looking for drives', () => {
     expect(asked.at(-1)).toBe('megaraid,6 /dev/sda');
   });
 
-  it('says of a disk that tells nothing why, and that smartctl is missing', async () => {
+  it('reports why a disk has no SMART data, and that smartctl is missing', async () => {
     const { parts } = answers({}, [{ name: 'vda', vendor: '', model: '' }]);
     const why = expect.stringContaining('Unable to detect') as string;
     expect((await readDrives(parts)).found).toMatchObject([{ device: '/dev/vda', passed: null, unknown: why }]);
@@ -128,7 +128,7 @@ describe('looking for drives', () => {
     });
   });
 
-  it('tells an NVMe drive once, and one that is reached by two paths', async () => {
+  it('lists an NVMe drive once, and also a drive with two paths', async () => {
     const scan = { '--scan-open': written('smart-scan-nvme.json'), 'nvme /dev/nvme0': capture('smart-nvme.json') };
     const nvme = answers(scan, [{ name: 'nvme0n1', vendor: '', model: '' }]);
     expect((await readDrives(nvme.parts)).found).toMatchObject([{ device: '/dev/nvme0', passed: true }]);
@@ -142,7 +142,7 @@ describe('looking for drives', () => {
     expect((await readDrives(paths.parts)).found.map(({ device }) => device)).toEqual(['/dev/sda']);
   });
 
-  it('asks 3ware and Areca controllers under devices of their own', async () => {
+  it('queries an Areca controller through its own device, not through its volume', async () => {
     const volumes = [{ name: 'sda', vendor: 'Areca', model: 'ARC-1882' }];
     const { parts, asked } = answers({ 'areca,2 /dev/sg3': capture('smart-ata.json') }, volumes);
     const drives = await readDrives({
@@ -158,13 +158,13 @@ describe('looking for drives', () => {
     ['HP', 'LOGICAL VOLUME', 'cciss,0'],
     ['Adaptec', 'Array', 'aacraid,0,0,0'],
     ['ATA', 'WDC WD20EFRX', 'sat'],
-  ])('%s %s is tried as %s first', (vendor, model, type) => {
+  ])('tries a disk of the vendor %s and model %s with the type %s first', (vendor, model, type) => {
     expect(smartctlTypesFor(vendor, model)[0]).toBe(type);
   });
 });
 
-describe('software RAID in the way of firmware (written after the sources)', () => {
-  it('tells the arrays, and not the container that holds their metadata', () => {
+describe('parsing a constructed mdstat with firmware RAID', () => {
+  it('lists the arrays, but not the container that holds their metadata', () => {
     expect(parseMdstat(written('mdstat-imsm.txt')).map(({ name, isActive }) => [name, isActive])).toEqual([
       ['md126', true],
       ['md125', false],
@@ -172,8 +172,8 @@ describe('software RAID in the way of firmware (written after the sources)', () 
   });
 });
 
-describe('software RAID (capture)', () => {
-  it('tells whole, degraded, rebuilding and inactive arrays apart', () => {
+describe('parsing a captured mdstat', () => {
+  it('distinguishes intact, degraded, rebuilding and inactive arrays', () => {
     expect(
       Object.fromEntries(parseMdstat(capture('mdstat.txt')).map(({ name, ...rest }) => [name, rest])),
     ).toMatchObject({
@@ -189,7 +189,7 @@ describe('software RAID (capture)', () => {
   });
 });
 
-describe('the kernel’s folders (made up after its documentation)', () => {
+describe('reading a constructed /sys', () => {
   const root = mkdtempSync(join(tmpdir(), 'sy-sys-'));
   afterAll(() => rmSync(root, { recursive: true }));
   const put = (path: string, text: string) => {
@@ -197,7 +197,7 @@ describe('the kernel’s folders (made up after its documentation)', () => {
     writeFileSync(join(root, path), `${text}\n`);
   };
 
-  it('are all unknown where there is nothing, each with its reason', async () => {
+  it('reports each kind of hardware as unknown, with a reason, if its directories are missing', async () => {
     const nothing = hardwareReadingsSchema.parse(
       await readHardware({ sys: join(root, 'none'), proc: join(root, 'none') }),
     );
@@ -208,7 +208,7 @@ describe('the kernel’s folders (made up after its documentation)', () => {
     ]);
   });
 
-  it('name disks without the paths to them, and controllers by the device that answers for them', async () => {
+  it('lists disks without their multipath aliases, and RAID controllers by their control device', async () => {
     for (const disk of ['nvme0n1', 'nvme0c0n1', 'dm-0', 'md127', 'loop0', 'sda'])
       put(`block/${disk}/device/model`, 'A');
     expect((await listDisks(root)).map(({ name }) => name).toSorted()).toEqual(['nvme0n1', 'sda']);
@@ -226,7 +226,7 @@ describe('the kernel’s folders (made up after its documentation)', () => {
     ]);
   });
 
-  it('give temperatures and memory errors', async () => {
+  it('returns temperatures and memory errors', async () => {
     put('class/hwmon/hwmon0/name', 'coretemp');
     put('class/hwmon/hwmon0/temp1_input', '61500');
     put('class/hwmon/hwmon0/temp1_crit', '100000');
@@ -248,8 +248,8 @@ describe('the kernel’s folders (made up after its documentation)', () => {
   });
 });
 
-describe('what is read seldom', () => {
-  it('is given once, again where it did not arrive, and read anew when it is time', async () => {
+describe('a background reading', () => {
+  it('is offered until it has been delivered, and is repeated when its interval has passed', async () => {
     let now = 0;
     let reads = 0;
     const done = Promise.withResolvers<void>();
@@ -281,7 +281,7 @@ it.each([
   ['nvme0n1/device/nvme0', 'virtual/nvme-fabrics/ctl/nvme0', true],
   ['nvme0n1/device/nvme0', 'pci0000:00/nvme/nvme0', undefined],
   ['sda/device', 'pci0000:00/host0/port-0:0/end_device-0:0/target0:0:0/0:0:0:0', undefined],
-])('tells whether %s at %s is external', async (link, target, isExternal) => {
+])('the drive %s at %s is external only if it is attached over a network', async (link, target, isExternal) => {
   const sys = mkdtempSync(join(tmpdir(), 'synod-sys-'));
   onTestFinished(() => rmSync(sys, { recursive: true }));
   for (const path of [target, dirname(`block/${link}`)]) mkdirSync(join(sys, path), { recursive: true });
@@ -295,7 +295,7 @@ it.each([
   expect(found.map((drive) => drive.isExternal)).toEqual([isExternal]);
 });
 
-it("queries each of HPE's controller families in its own way", () => {
+it("each of HPE's controller families is queried with its own smartctl device type", () => {
   const models = ['MR416i-p Gen11', 'LOGICAL VOLUME', 'NS204i-u Gen11 Boot Controller'];
   expect(models.map((model) => smartctlTypesFor('HPE', model)[0])).toEqual(['megaraid,0', 'cciss,0', undefined]);
 });

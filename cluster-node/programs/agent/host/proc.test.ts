@@ -6,8 +6,8 @@ import * as rates from '../../../monitoring/metrics/rates.ts';
 /** See captures/README.md for where they come from. */
 const capture = (name: string) => readFileSync(new URL(`captures/${name}.txt`, import.meta.url), 'utf8');
 
-describe('captures of Linux 6.18', () => {
-  it('CPU: busy is neither idle nor waiting for a disk', () => {
+describe('parsing /proc captures of Linux 6.18', () => {
+  it('counts CPU time as busy unless it is idle or I/O wait', () => {
     // cpu  7866 31 5187 348308 526 0 116 40 0 0
     const [, user, nice, system, idle, wait, irq, soft, steal] =
       /^cpu {2}(\d+) (\d+) (\d+) (\d+) (\d+) (\d+) (\d+) (\d+)/.exec(capture('stat'))!.map(Number) as [
@@ -28,7 +28,7 @@ describe('captures of Linux 6.18', () => {
     expect(ratio).toBeLessThan(1);
   });
 
-  it('memory, load, uptime', () => {
+  it('reads memory, load and uptime', () => {
     const { totalBytes, availableBytes } = proc.parseMeminfo(capture('meminfo'));
     expect(totalBytes).toBe(24_684_096 * 1024);
     expect(availableBytes).toBeGreaterThan(24e9);
@@ -36,7 +36,7 @@ describe('captures of Linux 6.18', () => {
     expect(proc.parseUptimeSeconds(capture('uptime'))).toBeGreaterThan(1800);
   });
 
-  it('pressure', () => {
+  it('reads the pressure averages, and a missing "full" line as unknown', () => {
     for (const name of ['cpu', 'memory', 'io']) {
       const pressure = proc.parsePressure(capture(`pressure-${name}`));
       expect(pressure?.someAvg10).toBeGreaterThanOrEqual(0);
@@ -48,7 +48,7 @@ describe('captures of Linux 6.18', () => {
     });
   });
 
-  it('network: the card counts, neither loopback nor virtual interfaces', () => {
+  it('counts physical network cards, and other interfaces only if there is no card', () => {
     const interfaces = proc.parseNetworkInterfaces(capture('net-dev'));
     expect(interfaces.map(({ name }) => name)).toEqual(['lo', 'ifb0', 'ifb1', 'eth0']);
     const named = (counted: readonly proc.NetworkInterfaceBytes[]) => counted.map(({ name }) => name);
@@ -60,7 +60,7 @@ describe('captures of Linux 6.18', () => {
     expect(rates.networkRates(interfaces, later, 1000).receiveBytesPerSecond).toBeGreaterThanOrEqual(0);
   });
 
-  it('mounts: the later of two on one point, and no path that merely begins alike', () => {
+  it('finds the mount of a path: the later of two on one mount point, and only by whole path components', () => {
     const mounts = proc.parseMounts(capture('self-mountinfo'));
     expect(proc.mountContaining(mounts, '/home/me/.synod')).toMatchObject({
       mountPoint: '/',
@@ -72,7 +72,7 @@ describe('captures of Linux 6.18', () => {
     expect(proc.mountContaining([], '/')).toBeNull();
   });
 
-  it('disks', () => {
+  it('reads the disk counters, and derives plausible rates from them', () => {
     const find = (name: string) => proc.parseDiskCounters(capture(name)).find((disk) => disk.name === 'vda');
     const [before, now] = [find('diskstats'), find('diskstats-later')];
     expect(before?.deviceNumber).toBe('254:0');
@@ -83,7 +83,7 @@ describe('captures of Linux 6.18', () => {
   });
 });
 
-describe('what is not there is unknown, never zero', () => {
+describe('a missing figure is unknown, not zero,', () => {
   it('without /proc', () => {
     expect(proc.parseCpuTimes('')).toBeNull();
     expect(proc.parseLoad1('')).toBeNull();
@@ -95,7 +95,7 @@ describe('what is not there is unknown, never zero', () => {
     expect(proc.parseDiskCounters('')).toEqual([]);
   });
 
-  it('in the first interval, and when totals went back', () => {
+  it('in the first interval, and when counters have decreased', () => {
     expect(rates.cpuBusyRatio(null, { busy: 1, total: 2 })).toBeNull();
     expect(rates.networkRates([], [{ name: 'eth0', received: 5, sent: 5 }], 1000).sendBytesPerSecond).toBeNull();
     const disk = proc.parseDiskCounters(capture('diskstats')).find(({ name }) => name === 'vda');
@@ -105,7 +105,7 @@ describe('what is not there is unknown, never zero', () => {
   });
 });
 
-it('computes latencies per request, rates per second and the busy share of made-up totals', () => {
+it('disk latencies, rates and the busy ratio are computed from two sets of counters', () => {
   const before = proc.parseDiskCounters('254 0 vda 100 0 800 50 200 0 1600 400 0 1000 0')[0];
   const now = proc.parseDiskCounters('254 0 vda 110 0 880 70 204 0 1664 410 0 1500 0')[0];
   expect(rates.diskRates(before, now, 2000)).toEqual({
@@ -120,7 +120,7 @@ it('computes latencies per request, rates per second and the busy share of made-
   expect(rates.diskRates(before, before, 2000).writeLatencyMs).toBeNull();
 });
 
-it('computes queue and flushes from the fields of newer kernels (made up)', () => {
+it('queue depth and flush latency are computed from the diskstats fields of newer kernels', () => {
   const line = (waitedMs: number, flushes: number, flushMs: number) =>
     `254 0 vda 100 0 800 50 200 0 1600 400 0 1000 ${waitedMs} 0 0 0 0 ${flushes} ${flushMs}`;
   const [before, now] = [line(3000, 7, 20), line(6000, 11, 28)].map((text) => proc.parseDiskCounters(text)[0]);
@@ -131,11 +131,11 @@ it.each([
   ['36 1 98:0 / / ro,noatime - ext4 /dev/sda1 ro', true],
   ['36 1 98:0 / / rw,noatime - ext4 /dev/sda1 rw,emergency_ro', true],
   ['36 1 98:0 / / rw,noatime - ext4 /dev/sda1 rw,errors=remount-ro', false],
-])('sees whether a file system takes writes: %s', (line, expected) => {
+])('a read-only file system is recognized from its mount options: %s', (line, expected) => {
   expect(proc.parseMounts(line).map(proc.isReadOnlyMount)).toEqual([expected]);
 });
 
-it('reads blanks in mount points (made up after proc_pid_mountinfo(5))', () => {
+it('escaped spaces in mount points are decoded as in proc_pid_mountinfo(5)', () => {
   const [mount] = proc.parseMounts('36 35 98:0 /mnt1 /my\\040data rw,noatime master:1 shared:2 - ext3 /dev/root rw\n');
   const options = ['rw', 'noatime', 'rw'];
   expect(mount).toEqual({

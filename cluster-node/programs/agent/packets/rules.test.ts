@@ -19,7 +19,7 @@ async function matchesOf(fault: KernelFault, own: Partial<LocalNodeEndpoints> = 
   return rules.map((rule) => rule.slice(GUARD.length).replace(/ goto.*/, ''));
 }
 
-it('matches what a peer sends on its own connections and on ours', async () => {
+it("packet rules match a peer's packets on both inbound and outbound connections", async () => {
   expect(await matchesOf({ kind: 'dropPackets', links: [{ from: 2, to: 1 }] }, { listenPeer: '192.0.2.11' })).toEqual([
     'tcp dport 2380 ip saddr 192.0.2.2 ip daddr 192.0.2.11',
     'tcp dport 2380 ip saddr 192.0.2.22 ip daddr 192.0.2.11',
@@ -27,7 +27,7 @@ it('matches what a peer sends on its own connections and on ours', async () => {
   ]);
 });
 
-it('matches clients only where the node listens for them', async () => {
+it('packet rules match clients only at the addresses on which the node listens for them', async () => {
   const both = cut('198.51.100.0/24', 'fd00::7');
   expect(await matchesOf(both, { clientAddress: 'fd00::1' })).toEqual([
     'tcp dport 2379 ip6 saddr fd00::7 ip6 daddr fd00::1',
@@ -37,10 +37,10 @@ it('matches clients only where the node listens for them', async () => {
   expect(await matchesOf(both, { listenClient: '::' })).toHaveLength(4);
 });
 
-it('writes no text into a rule that is not a network', async () => {
+it('packet rules refuse a client address that is not a network', async () => {
   await expect(matchesOf(cut('192.0.2.7 accept'))).rejects.toMatchObject({ name: 'ZodError' });
 });
 
-it('knows an IPv4 address that is written as IPv6', async () => {
+it('packet rules treat an IPv4-mapped IPv6 address as IPv4', async () => {
   expect(await resolveAddresses(['::ffff:192.0.2.7', '192.0.2.7', 'fd00::/64'])).toEqual(['192.0.2.7', 'fd00::/64']);
 });

@@ -56,12 +56,12 @@ function openWithBadSector(code: string) {
   return openSalvagedLog({ dataDir, stateDir: null });
 }
 
-test('a bad sector costs only the value in it', () => {
+test('a bad sector loses only the log value in it during a salvage', () => {
   const log = openWithBadSector('EIO');
   const digests = SLOTS.map((slot) => log.entry(slot)?.digest ?? null);
   expect(digests).toEqual([crc32(valueOf(1)), null, crc32(valueOf(3))]);
 });
 
-test('a lack of rights is not taken for a loss', () => {
+test('a permission error fails a salvage, and does not count as lost data', () => {
   expect(() => openWithBadSector('EACCES')).toThrow('cannot read');
 });

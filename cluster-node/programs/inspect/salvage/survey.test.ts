@@ -30,16 +30,16 @@ function timesOf(samples: readonly Partial<UntimedSample>[], { generation = 1, c
 
 const proved = { generation: 1, decidedUpTo: 5, caughtUpAtUnixMs: START };
 
-test('following a leader does not count, whether the node catches up or is of an earlier release', async () => {
+test('following a leader does not prove that a node was caught up, in this or an earlier release', async () => {
   expect(await timesOf([proved, { generation: 1, decidedUpTo: 9 }])).toEqual([{ atUnixMs: START, decidedUpTo: 5 }]);
   expect(await timesOf([{ decidedUpTo: 5 }, { decidedUpTo: 9 }])).toEqual([]);
 });
 
-test('the slots of another generation do not count', async () => {
+test('the time at which a node was caught up ignores the slots of another generation', async () => {
   expect(await timesOf([proved], { generation: 2 })).toEqual([]);
 });
 
-test('a step of the clock never makes a time later', async () => {
+test('a clock step never moves the time at which a node was caught up later', async () => {
   expect(await timesOf([proved], { clockStepMs: 91_000 })).toMatchObject([{ atUnixMs: START }]);
   expect(await timesOf([proved], { clockStepMs: -91_000 })).toMatchObject([{ atUnixMs: START - 91_000 }]);
 });
