@@ -44,14 +44,14 @@ const cut = (faultId: string, ttlMs: number, ...links: [number, number][]): Node
   ttlMs,
 });
 
-test('only the named links are cut, in the named direction', () => {
+test('a partition fault cuts only the named links, in the named direction', () => {
   faults.inject(cut('f-00000001', 1000, [1, 2], [3, 1], [2, 3]));
   expect([filter.dropsTo(2), filter.dropsTo(3)]).toEqual([true, false]);
   expect([filter.dropsFrom(3), filter.dropsFrom(2)]).toEqual([true, false]);
   expect(faults.list()).toMatchObject([{ faultId: 'f-00000001', droppedMessages: 2, remainingMs: 1000 }]);
 });
 
-test('a lease ends by itself', () => {
+test('a fault ends by itself when its lease expires', () => {
   faults.inject(cut('f-00000001', 1000, [1, 2]));
   pass(999);
   expect(filter.dropsTo(2)).toBe(true);
@@ -61,13 +61,13 @@ test('a lease ends by itself', () => {
   expect(faults.list()).toEqual([]);
 });
 
-test('a lease is over at its deadline even when its timer is late', () => {
+test('a fault ends at its deadline even when its timer is late', () => {
   faults.inject(cut('f-00000001', 1000, [1, 2]));
   nowMs += 1000;
   expect(filter.dropsTo(2)).toBe(false);
 });
 
-test('the same id renews the lease, replaces its links and keeps its count', () => {
+test('injecting the same fault ID again renews its lease, replaces its links and keeps its count', () => {
   faults.inject(cut('f-00000001', 1000, [1, 2]));
   filter.dropsTo(2);
   pass(900);
@@ -77,7 +77,7 @@ test('the same id renews the lease, replaces its links and keeps its count', () 
   expect(ended).toEqual([]);
 });
 
-test('faults overlay: a link is cut until the last of them ends', () => {
+test('a link that several faults cut stays cut until the last of them ends', () => {
   faults.inject(cut('f-00000001', 500, [1, 2]));
   faults.inject(cut('f-00000002', 1000, [1, 2], [1, 2]));
   expect(filter.dropsTo(2)).toBe(true);
@@ -97,14 +97,14 @@ const links = [
 ];
 const inject = (fault: NodeFaultLease['fault']) => faults.inject({ faultId, fault, ttlMs: 60_000 });
 
-test('only the sender loses messages on a lossy link, so that the share is not applied twice', () => {
+test('only the sender drops messages on a lossy link, so that the loss ratio is not applied twice', () => {
   inject({ kind: 'lossyLinks', links, lossRatio: 0.3 });
   draws = [0.29, 0.3, 0];
   expect([filter.dropsTo(2), filter.dropsTo(2), filter.dropsFrom(2)]).toEqual([true, false, false]);
   expect(faults.list()).toMatchObject([{ droppedMessages: 1, hasBitten: true }]);
 });
 
-test('a slow link keeps the order in spite of jitter, and healing sends what waits', () => {
+test('a slow link keeps the order in spite of jitter, and healing it sends the delayed messages', () => {
   inject({ kind: 'slowLinks', links, delayMs: 100, jitterMs: 50 });
   const sent: string[] = [];
   const send = (name: string) => filter.delay(2, 10, () => sent.push(name));
@@ -140,7 +140,7 @@ test('healing a stalled disk releases the write that waits', async () => {
   expect(gate.isOpen).toBe(true);
 });
 
-test('the process lives on if the deadline cannot be noted', () => {
+test('a kill fault does not end the process if its deadline cannot be stored', () => {
   downtime.arm.mockImplementationOnce(() => {
     throw new Error('no space');
   });

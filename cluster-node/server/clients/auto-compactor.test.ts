@@ -67,7 +67,7 @@ function nodeWith(rule: AutoCompaction) {
 const periodic: AutoCompaction = { mode: 'periodic', retentionMs: 100_000 };
 const rules: AutoCompaction[] = [periodic, { mode: 'revision', revisions: 100 }];
 
-test.for(rules)('$mode: keeps what was asked for, and at most a tenth more', async (rule) => {
+test.for(rules)('$mode compaction keeps the configured history, and at most a tenth more', async (rule) => {
   const node = nodeWith(rule);
   await node.run(100);
   expect(node.proposals).toBe(0);
@@ -75,7 +75,7 @@ test.for(rules)('$mode: keeps what was asked for, and at most a tenth more', asy
   expect([Math.min(...kept), Math.max(...kept), node.proposals]).toEqual([100, 109, 30]);
 });
 
-test.for(rules)('$mode: a follower proposes nothing, and compacts as soon as it leads a quorum', async (rule) => {
+test.for(rules)('$mode compaction is proposed only by a leader with a quorum, and then at once', async (rule) => {
   const node = nodeWith(rule);
   node.leads = false;
   await node.run(299);
@@ -86,7 +86,7 @@ test.for(rules)('$mode: a follower proposes nothing, and compacts as soon as it 
   expect(await node.run(1)).toEqual([100]);
 });
 
-test.for(rules)('$mode: an idle cluster gets no log entries', async (rule) => {
+test.for(rules)('$mode compaction adds no log entries to an idle cluster', async (rule) => {
   const node = nodeWith(rule);
   await node.run(200);
   node.isWritten = false;
@@ -96,7 +96,7 @@ test.for(rules)('$mode: an idle cluster gets no log entries', async (rule) => {
   expect(node.proposals).toBe(0);
 });
 
-test.for([3, 37])('keeps its schedule when the node restarts every %i s', async (seconds) => {
+test.for([3, 37])('auto-compaction keeps its schedule when the node restarts every %i s', async (seconds) => {
   const node = nodeWith(periodic);
   const kept: number[] = [];
   while (kept.length < 200) {
@@ -110,7 +110,7 @@ test.for([
   [1e11, 95],
   [-1e11, 105],
 ] as const)(
-  'a clock that steps by %i ms during a restart moves the schedule by less than a step',
+  'a clock step of %i ms during a restart moves the compaction schedule by less than one interval',
   async ([clockStepMs, kept]) => {
     const node = nodeWith(periodic);
     await node.run(55);
@@ -120,7 +120,7 @@ test.for([
   },
 );
 
-test.for(['a restore', 'damage to its file'])('starts over after %s', async (event) => {
+test.for(['a restore', 'damage to its file'])('the compaction schedule starts over after %s', async (event) => {
   const node = nodeWith(periodic);
   await node.run(90);
   if (event !== 'a restore') writeFileSync(node.path, '{');

@@ -38,7 +38,7 @@ test('a node is caught up as of the start of a read, and only once that is answe
   expect([watch.take(), reads.length]).toEqual([null, 3]);
 });
 
-test('a wall clock that was set back dates the read by the time that has passed since', async () => {
+test('after the wall clock was set back, the caught-up time is computed from the elapsed time', async () => {
   const clock = { ms: 5000, unixMs: 900_000 };
   const read = () => Promise.resolve();
   const watch = new CaughtUpMonitor({
@@ -56,7 +56,7 @@ test('a wall clock that was set back dates the read by the time that has passed 
 test.each([
   { what: 'the host was suspended', unixMs: 91_000, expected: START },
   { what: 'the clock was set back', unixMs: -91_000, expected: START - 91_000 },
-])('the time is not late if $what during the read', async ({ unixMs, expected }) => {
+])('the caught-up time is not too late if $what during the read', async ({ unixMs, expected }) => {
   const { watch, reads, pass } = watched();
   reads[0]?.resolve();
   await pass(0, unixMs);

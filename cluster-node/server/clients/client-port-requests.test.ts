@@ -30,7 +30,7 @@ test('a command names its origin, its user and the oldest write that still waits
   expect(lastCommand(node)).toMatchObject({ request, acknowledgedBelow: 2, user: 'ann' });
 });
 
-test('a checked write is narrowed once, on the state that it is applied to', async () => {
+test('a checked write builds its operation once, from the state that it is applied to', async () => {
   const node = await LoneNode.start();
   node.holdDisk();
   const narrow = vi.fn(() => put('copy', node.valueOf('a') ?? 'nothing'));
@@ -74,7 +74,7 @@ test.for<[string, object]>([
   ['that was removed', { membership: { slots: [2], members: [] } }],
   ['whose former majority is back', { links: { isOvertaken: true, expectAt: () => {} } }],
   ['that stops', {}],
-])('a node %s takes no write, renewal or read', async ([, parts]) => {
+])('a node %s refuses writes, lease renewals and reads', async ([, parts]) => {
   const node = await LoneNode.start(parts);
   node.port.isStopping = Object.keys(parts).length === 0;
   const { appliedUpTo } = node.machine;
@@ -84,13 +84,13 @@ test.for<[string, object]>([
   expect(node.machine.appliedUpTo).toBe(appliedUpTo);
 });
 
-test('a call waits for the gate', async () => {
+test('a client call waits until the serving gate admits it', async () => {
   const admission = Promise.resolve();
   const { port } = await LoneNode.start({ gate: { admission: () => admission } });
   expect(port.admission()).toBe(admission);
 });
 
-test('a backlog refuses writes, but no renewal', async () => {
+test('a node with a disk backlog refuses writes, but accepts lease renewals', async () => {
   const node = await LoneNode.start({ logDisk: { isBacklogged: true } });
   await expect(node.write(put('a'))).rejects.toMatchObject({ reason: 'slowDisk', mayHaveHappened: false });
   await expect(node.write(renewal)).resolves.toMatchObject({ kind: 'leaseRenew' });
@@ -103,7 +103,7 @@ test.for<[string, object, KvOperation, boolean]>([
   ['a renewal without memory', { memory: { isShort: true } }, renewal, false],
   ['a deletion without memory', { memory: { isShort: true } }, batch([op.delete({ key: Uint8Array.of(1) })]), false],
   ["a put on a leader's full disk", { logDisk: { isFull: true } }, put('a'), true],
-])('%s', async ([, parts, operation, isRefused]) => {
+])('only writes that need space are refused for lack of it: %s', async ([, parts, operation, isRefused]) => {
   const node = await LoneNode.start(parts);
   const [outcome] = await Promise.allSettled([node.write(operation)]);
   const refused = { reason: { reason: 'noSpace', mayHaveHappened: false } };
@@ -118,7 +118,7 @@ async function pass(node: LoneNode, ms: number): Promise<void> {
   }
 }
 
-test('the leader ends each lease when its time is over, and not before', async () => {
+test('the leader expires each lease when its TTL has passed, and not before', async () => {
   const node = await LoneNode.start();
   for (let round = 0; round < 2; round++) {
     await node.write(grant);
@@ -131,7 +131,7 @@ test('the leader ends each lease when its time is over, and not before', async (
   }
 });
 
-test('the time of leases stands still while the node has no leader', async () => {
+test('lease time does not advance while the node has no leader', async () => {
   const node = await LoneNode.start();
   await node.write(grant);
   const ballot = vi.spyOn(node.loop, 'leaderBallot', 'get').mockReturnValue(0);
@@ -141,7 +141,7 @@ test('the time of leases stands still while the node has no leader', async () =>
   expect(node.machine.leases.size).toBe(1);
 });
 
-test('the time of leases stands still while an earlier generation may renew them', async () => {
+test('lease time does not advance while an earlier generation may renew the leases', async () => {
   const node = await LoneNode.start({ config: { generation: { number: 2, takenBackTo: 5 }, seed: { slot: 9 } } });
   // The lease stands for one in the seed.
   vi.spyOn(RecoveryGate.prototype, 'refuses').mockReturnValueOnce(false);
@@ -159,7 +159,7 @@ test('a follower ends no lease, because it may not have applied the last renewal
   expect(node.machine.leases.size).toBe(1);
 });
 
-test('no lease is shorter than a failover', async () => {
+test('the minimum lease TTL is longer than a failover', async () => {
   const { port } = await LoneNode.start({ config: { electionTimeoutMs: 3000 } });
   expect(port).toMatchObject({ minLeaseSeconds: 5, generation: 1, takenBackTo: 0 });
 });

@@ -15,7 +15,7 @@ function ends(clock: LeaseClock, leases: LeaseTable, times: { from: number; to: 
   return found;
 }
 
-test('a lease is over when its time has passed since the last renewal that was seen', () => {
+test('a lease expires when its TTL has passed since the last renewal that the node saw', () => {
   const leases = new LeaseTable();
   const clock = new LeaseClock();
   leases.grant({ id: 1n, ttl: 2, renewedAt: 10 });
@@ -37,7 +37,7 @@ function leasesOf(...ttls: number[]): LeaseTable {
   return leases;
 }
 
-test('a new leader keeps the time used, and gives holders five seconds to reconnect', () => {
+test('a new leader keeps the elapsed lease time, and gives holders five seconds to reconnect', () => {
   const [clock, leases] = [new LeaseClock(), leasesOf(20, 60)];
   ends(clock, leases, { from: 0, to: 18_750 });
   expect(ends(clock, leases, { from: 19_000, to: 90_000, ballot: 2 })).toEqual([
@@ -56,14 +56,14 @@ test('leases end although the leader changes every second', () => {
   ]);
 });
 
-test('time without a leader does not count', () => {
+test("time without a leader does not count towards a lease's TTL", () => {
   const [clock, leases] = [new LeaseClock(), leasesOf(20)];
   ends(clock, leases, { from: 0, to: 5000 });
   ends(clock, leases, { from: 5250, to: 99_750, ballot: 0 });
   expect(ends(clock, leases, { from: 100_000, to: 130_000 })).toEqual([[115_000, 20n]]);
 });
 
-test("another node's ages count from the look after they arrive, and only for their slots", () => {
+test('lease ages from a peer take effect at the next poll, and only for the slots that they name', () => {
   const [teller, clock, leases] = [new LeaseClock(), new LeaseClock(), leasesOf(20)];
   ends(teller, new LeaseTable(), { from: 0, to: 750 });
   ends(teller, leasesOf(20), { from: 1000, to: 4000 });
@@ -77,7 +77,7 @@ test("another node's ages count from the look after they arrive, and only for th
   ]);
 });
 
-test('a restarted node learns the time used from few figures, nearly all of it and never more', () => {
+test('a restarted node learns nearly all elapsed lease time from a short summary, and never more', () => {
   const [clock, leases, restarted, copies] = [new LeaseClock(), new LeaseTable(), new LeaseClock(), new LeaseTable()];
   for (let at = 1; at <= 900; at++) {
     for (const table of [leases, copies]) table.grant({ id: BigInt(at), ttl: 1000, renewedAt: at });
@@ -94,7 +94,7 @@ test('a restarted node learns the time used from few figures, nearly all of it a
   }
 });
 
-test('time in which the node stood still does not count: nobody could renew them meanwhile', () => {
+test("a stall of the node does not count towards a lease's TTL, because nobody could renew it", () => {
   const leases = new LeaseTable();
   const clock = new LeaseClock();
   leases.grant({ id: 1n, ttl: 3, renewedAt: 10 });
@@ -102,7 +102,7 @@ test('time in which the node stood still does not count: nobody could renew them
   expect(ends(clock, leases, { from: 60_000, to: 70_000 })).toEqual([[60_500, 1n]]);
 });
 
-test('many leases are looked at bit by bit, and each of them in its turn', () => {
+test('thousands of leases expire in bounded batches, and none is missed', () => {
   const leases = new LeaseTable();
   const clock = new LeaseClock();
   for (let id = 1; id <= 5000; id++) leases.grant({ id: BigInt(id), ttl: 1, renewedAt: id });
@@ -119,7 +119,7 @@ test('many leases are looked at bit by bit, and each of them in its turn', () =>
   expect(found[0]).toBeGreaterThanOrEqual(1000);
 });
 
-test('after an overload, holders have five seconds to get through', () => {
+test('after an overload, lease holders have five seconds to renew', () => {
   const [clock, leases] = [new LeaseClock(), leasesOf(15, 60)];
   ends(clock, leases, { from: 0, to: 14_000 });
   clock.beginGrace();

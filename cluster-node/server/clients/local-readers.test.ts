@@ -7,7 +7,7 @@ function observe(hasWatchers: boolean) {
   return { readers, reports };
 }
 
-test('the first read is reported immediately, and counts for a few seconds', () => {
+test('a node reports local readers at its first read, and for a few seconds afterwards', () => {
   const { readers, reports } = observe(false);
   readers.repeat(0);
   readers.onRead();
@@ -17,7 +17,7 @@ test('the first read is reported immediately, and counts for a few seconds', () 
   expect(reports).toEqual([true, true, true, false, false]);
 });
 
-test('a watcher counts for as long as it exists', () => {
+test('a node reports local readers for as long as it has a watcher', () => {
   const { readers, reports } = observe(true);
   for (const nowMs of [0, 3_600_000]) readers.repeat(nowMs);
   expect(reports).toEqual([true, true]);

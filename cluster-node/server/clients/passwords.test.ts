@@ -27,7 +27,7 @@ test('a password matches only its own hash, also when an earlier check is rememb
   expect(await passwords.matches('new', await passwords.hash('new'))).toBe(true);
 });
 
-test('a waiting check is dropped only when all its callers have gone', async () => {
+test('a queued password check is dropped only when all its callers have gone', async () => {
   const passwords = startHasher();
   const hash = hashSync('secret', 4);
   const ask = (password: string, isGone: boolean) =>

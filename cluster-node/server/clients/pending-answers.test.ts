@@ -84,7 +84,7 @@ test('a read index that is never answered is given up', () => {
   expect(node.abandoned).toEqual([1]);
 });
 
-test('a write whose slot may have been skipped is never reported as refused', async () => {
+test('a write whose slot may have been skipped has an unknown outcome, and is never called refused', async () => {
   const { pending, write, ends } = started();
   write();
   write();
@@ -103,7 +103,7 @@ test('a write that is overdue is abandoned, so that the core does not send it ag
   expect([await ends(), node.abandoned]).toEqual([['unknown', 'waits'], [1]]);
 });
 
-test('a write is wanted until its client leaves, and then holds no later one back', () => {
+test('a write is abandoned when its client leaves, and no longer holds back the acknowledged sequence', () => {
   const { node, pending, write } = started();
   const call: ClientCall = { departure: null, deadlineMs: Infinity, proposal: 0, onDeparture: null };
   void pending.proposal(pending.next().sequence, 1000, call);
@@ -114,7 +114,7 @@ test('a write is wanted until its client leaves, and then holds no later one bac
   expect(pending.next().acknowledgedBelow).toBe(2);
 });
 
-test("a write is abandoned at its client's deadline, and waits for its result until its own", async () => {
+test("a write is abandoned at its client's deadline, but still gets a result that arrives later", async () => {
   const { node, pending, pass } = started();
   const until = (deadlineMs: number) =>
     pending.proposal(pending.next().sequence, 1000, { departure: null, deadlineMs, proposal: 0, onDeparture: null });
@@ -126,7 +126,7 @@ test("a write is abandoned at its client's deadline, and waits for its result un
   expect(await Promise.all(results)).toEqual([result, result]);
 });
 
-test('a later deadline still counts after an earlier one has passed', async () => {
+test('a read with a later deadline still times out after an earlier read has timed out', async () => {
   const { pending, read, pass, ends } = started();
   for (const timeoutMs of [100, 300]) read(timeoutMs);
   pass(100);
@@ -171,7 +171,7 @@ test('answers wait while the log is unconfirmed, and only those that are due are
   expect(await ends()).toEqual(['answered', 'waits', 'answered', 'waits']);
 });
 
-test('a patient read waits for a leader but not for a busy one, and is told what it waited for', async () => {
+test('a read may wait for a leader but not for a busy one, and its timeout names the missing leader', async () => {
   const { node, pending, read, pass, ends } = started();
   read(1000, 750);
   pending.readTaken();

@@ -26,7 +26,7 @@ function pass(ms: number): void {
   pending.expire();
 }
 
-test('below the acknowledged sequence nothing is waited for', async () => {
+test('the acknowledged sequence is that of the oldest write that still waits', async () => {
   const first = pending.next();
   expect(first).toEqual({ sequence: 1, acknowledgedBelow: 1 });
   const answer = pending.proposal(1, 1000);
@@ -54,7 +54,7 @@ test('a proposal that timed out may have happened; a refused one has not', async
   expect(abandoned).toEqual([1]);
 });
 
-test('reads ask once until the core takes the question, and are answered when their slot is applied', async () => {
+test('reads share a read index until the core takes it, and are answered when its slot is applied', async () => {
   const reads = Promise.all([pending.read(1000), pending.read(1000)]);
   expect(started).toEqual([1]);
   pending.readTaken();
@@ -70,7 +70,7 @@ test('reads ask once until the core takes the question, and are answered when th
   expect(pending.size).toBe(0);
 });
 
-test('a read that timed out is over, whatever becomes known of its slot', async () => {
+test('a read that timed out stays failed, even if its slot is applied later', async () => {
   const outcome = Promise.allSettled([pending.read(100)]);
   pass(100);
   expect(await outcome).toMatchObject([{ reason: { reason: 'timeout', mayHaveHappened: false } }]);
@@ -79,7 +79,7 @@ test('a read that timed out is over, whatever becomes known of its slot', async 
   expect(pending.size).toBe(0);
 });
 
-test('each waits for as long as it was to', async () => {
+test('each pending write times out after its own timeout', async () => {
   const over: number[] = [];
   const deadlines = [300, 100, 220, 100];
   const ends = deadlines.map((timeoutMs, index) =>
@@ -99,7 +99,7 @@ test('each waits for as long as it was to', async () => {
   expect(over).toEqual([2, 4, 3, 1]);
 });
 
-test('stopping answers everyone', async () => {
+test('stopping fails all pending writes and reads', async () => {
   const outcomes = Promise.allSettled([pending.proposal(pending.next().sequence, 1000), pending.read(1000)]);
   pending.stop();
   expect(await outcomes).toMatchObject([{ reason: { reason: 'stopping' } }, { reason: { reason: 'stopping' } }]);
@@ -115,7 +115,7 @@ test("the node's own read does not count as a waiting client", async () => {
   expect(pending.size).toBe(0);
 });
 
-test('reads that find no leader ask again together, each for as long as it wants to wait', async () => {
+test('reads that find no leader retry together, each until its own time limit', async () => {
   const outcomes = Promise.allSettled([pending.read(7000), pending.read(3000, 2750), pending.read(7000, 6750)]);
   pending.readTaken();
   pass(1200);

@@ -66,7 +66,7 @@ test.for([
   ['has no leader', { believedLeader: 0 }, []],
   ['lags behind the first write', { leaderUpTo: 1 }, []],
   ['has heard the former majority', { isOvertaken: true }, ['formerQuorum']],
-] as const)('the alarms of a recovered node that %s', ([, given, kinds]) => {
+] as const)('a recovered node that %s raises only the matching alarm', ([, given, kinds]) => {
   const { believedLeader, leaderUpTo, isOvertaken } = {
     believedLeader: 2,
     leaderUpTo: 0,

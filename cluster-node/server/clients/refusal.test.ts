@@ -42,7 +42,7 @@ test.each<[string, Partial<Row>, string | undefined]>([
   ['only checks the port', { ...atHandshake, refusedHandshakes: { slow: 9 } }, undefined],
   ['times out', timedOut, 'timedOut'],
   ['timed out in an outage that is over', { ...timedOut, failingForMs: 30_000, failedMsAgo: 3000 }, undefined],
-])('a client that %s', (_, row, reason) => {
+])('only a lasting refusal of clients is reported: a client that %s', (_, row, reason) => {
   expect(among([row])?.reason).toBe(reason);
 });
 
@@ -57,7 +57,7 @@ test('calls that the node refuses for its own reasons count although their clien
   expect(among([served], { ok: 900, overloaded: 1, denied: 50 })).toBeNull();
 });
 
-describe('as the meter counts them', () => {
+describe('refusals, as the client meter counts them:', () => {
   const put = new GrpcMethodMeter('/etcdserverpb.KV/Put', { type: 'unary', isTimed: true });
 
   function call(meter: ClientMeter, host: number, error: EtcdError | null): void {
@@ -79,7 +79,7 @@ describe('as the meter counts them', () => {
     });
   }
 
-  test('a client that backs off fails without a break, until it is served or its next attempt is overdue', () => {
+  test('a client that backs off counts as failing until it is served or its next attempt is overdue', () => {
     const attempts = new Set([0, 1, 3, 5, 9, 16, 26, 43, 70, 113, 181, 291, 435]);
     const backOff = (meter: ClientMeter, second: number) => {
       if (attempts.has(second)) meter.onHandshakeRefused('10.0.0.7', 'expired');
@@ -100,7 +100,7 @@ describe('as the meter counts them', () => {
     expect(new Set(found.slice(31))).toEqual(new Set([null]));
   });
 
-  test('many clients that each call once a minute fail together, but not beside one that is served', () => {
+  test('many clients that each fail once a minute count as a refusal, unless another client is served', () => {
     const pods = (meter: ClientMeter, second: number) =>
       call(meter, second % 60, second < 60 ? null : authErrors.userEmpty);
     const found = during(180, pods);
@@ -113,7 +113,7 @@ describe('as the meter counts them', () => {
     expect(new Set(beside)).toEqual(new Set([null]));
   });
 
-  test('a client whose calls are all too many has failed since the first of them', () => {
+  test('a client that only gets "too many requests" counts as failing since the first such error', () => {
     const found = during(40, (meter, second) => call(meter, 7, second < 10 ? null : etcdErrors.tooManyRequests));
     expect(found.at(-1)).toEqual({ reason: 'overloaded', forMs: 30_000, wasServed: true });
   });

@@ -46,24 +46,24 @@ it.for([
   ['inDoubt', 'waits'],
   ['split', 'fails'],
   ['odd', 'fails'],
-] as const)('holds every call at the start; once the node is %s, each %s', async ([standing, end]) => {
+] as const)("calls wait at a node's start; once its log standing is %s, each %s", async ([standing, end]) => {
   const becomes = started();
   expect(await becomes('unconfirmed')).toEqual(['waits', 'waits', 'waits']);
   expect(await becomes(standing)).toEqual([end, end, end]);
 });
 
-it('lets a node that finds nobody take calls, but not answer for the cluster', async () => {
+it('a node that reaches no peer admits calls after a while, but gives no answer for the cluster', async () => {
   expect(await started()('unconfirmed', 1500)).toEqual(['goes on', 'waits', 'waits']);
 });
 
-it('tells the comparison of a new leader before it allows an answer', () => {
+it("the serving gate passes a new leader's ballot to the log comparison before it allows an answer", () => {
   const comparison = { standing: 'agreed' as LogAgreement, follow: vi.fn(() => (comparison.standing = 'unconfirmed')) };
   const gate = new ServingGate({ comparison, leaderBallot: () => 2050, onOpen: vi.fn(), onShut: vi.fn() });
   expect(gate.mayAnswer()).toBe(false);
   expect(comparison.follow).toHaveBeenCalledWith(2050);
 });
 
-it('judges a new call by the present standing, also long after the start', async () => {
+it("the serving gate admits a new call by the log's current standing, also long after the start", async () => {
   const comparison = { standing: 'agreed' as LogAgreement, follow: vi.fn() };
   const gate = new ServingGate({ comparison, leaderBallot: () => 1025, onOpen: vi.fn(), onShut: vi.fn() });
   gate.tick(0);
@@ -83,7 +83,7 @@ it('judges a new call by the present standing, also long after the start', async
   }
 });
 
-it('counts the wait at the start from its first tick', () => {
+it('the serving gate counts its wait at the start from its first tick', () => {
   const comparison = { standing: 'unconfirmed' as LogAgreement, follow: vi.fn() };
   const gate = new ServingGate({ comparison, leaderBallot: () => 0, onOpen: vi.fn(), onShut: vi.fn() });
   for (const nowMs of [9000, 10_499]) gate.tick(nowMs);

@@ -55,14 +55,14 @@ test.each([
   ['apps as shop at 10.0.0.7', true],
   ['shop at 10.0.0.8', false],
   ['sho', false],
-])('a limit on "%s" applies: %s, and never to a console', (client, applies) => {
+])('a rate limit on "%s" applies to the client: %s, and never to a console', (client, applies) => {
   const { limits } = start(1);
   limits.set({ ...block, client });
   expect(limits.admits(shop)).toBe(!applies);
   expect(limits.admits({ ...shop, certificate: CONSOLE_USER })).toBe(true);
 });
 
-test('a limit survives a restart, reaches a new node, and expires on time at both', async () => {
+test('a rate limit survives a restart, reaches a new node, and expires on time at both nodes', async () => {
   await start(1).exchange.limit(block);
   nowMs += 40_000;
   const nodes = [start(1), start(2)];
@@ -102,7 +102,7 @@ test('a damaged file and a full disk do not keep a limit from working', async ()
   expect(limits.blocks(shop)).toBe(true);
 });
 
-test.each([1, 3])('the rate is that of the cluster if the client uses %i nodes', (used) => {
+test.each([1, 3])('a rate limit holds for the whole cluster if the client uses %i nodes', (used) => {
   const nodes = [1, 2, 3].map(start);
   nodes[0]?.limits.set({ ...block, rate: 30 });
   let admitted = 0;
@@ -125,7 +125,7 @@ test('longer round trips raise the idle latency only while the node is not busy'
   expect(sharing.idleLatencyMs).toBe(100);
 });
 
-test('a node reports the limit that an order replaces', async () => {
+test('setting a rate limit reports the limit that it replaces', async () => {
   const { exchange } = start(1);
   expect((await exchange.limit(block)).replaced).toBeUndefined();
   expect((await exchange.limit({ ...block, rate: 5, version: 20 })).replaced).toMatchObject({ rate: 0, version: 10 });

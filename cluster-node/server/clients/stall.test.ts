@@ -7,7 +7,7 @@ it.each([
   ['wwffww', '120034'],
   ['wwwcwwwcwwc', '12301233330'],
   ['wwwcwwwc....', '123012333300'],
-])('%s is a stall of %s seconds', (story, wanted) => {
+])('the history %s (waiting, commit, follower, idle) gives the stall seconds %s', (story, wanted) => {
   const stall = new CommitStallDetector();
   let decidedUpTo = 0;
   const seconds = story.split('').map((sign) => {

@@ -63,20 +63,20 @@ test.for<[string, (number | null)[], number]>([
   ['its own is ahead, and it knows only one other', [HOUR, 0, null], 0],
   ['the others were read a little late', [0, -200, -300], 0],
   ['a majority is ahead', [0, HOUR, 2 * HOUR], HOUR],
-])('stamps the time that a majority of clocks has reached: %s', async ([, clocks, expectedMs]) => {
+])('a stamp has the time that a majority of clocks has reached: %s', async ([, clocks, expectedMs]) => {
   const { pass, errorMs } = leaderWith(clocks);
   await pass(5000);
   expect(errorMs()).toBe(expectedMs);
 });
 
-test('knows that its own clock is unchecked until it hears another', async () => {
+test("a node's clock counts as unchecked until the node has read another clock", async () => {
   const { stamper, pass } = leaderWith([HOUR, 0, null]);
   expect(stamper.isUnchecked).toBe(true);
   await pass(5000);
   expect([stamper.isUnchecked, leaderWith([0, null, null], false).stamper.isUnchecked]).toEqual([false, false]);
 });
 
-test('one late reading of the others, or their absence, moves no time', async () => {
+test("one late reading of the peers' clocks, or their absence, does not shift the stamps", async () => {
   const { node, pass, errorMs } = leaderWith([HOUR, 0, 0]);
   await pass(5000);
   node.wrongByMs = [HOUR, null, null];
@@ -87,20 +87,20 @@ test('one late reading of the others, or their absence, moves no time', async ()
   expect(errorMs()).toBe(0);
 });
 
-test('gives a time to a revision that was written without a stamp', async () => {
+test('the leader gives a time to a revision that was written without a stamp', async () => {
   const { machine, pass } = leaderWith([0, 0, 0]);
   machine.apply(1, encodeCommand({ request: { origin: 1, boot: 1, sequence: 1 }, acknowledgedBelow: 1 }, put));
   await pass(10_000);
   expect([machine.appliedUpTo, machine.revisionAt(NOON + 10_000)]).toEqual([2, { kind: 'known', revision: 2 }]);
 });
 
-test('stamps nothing without the setting, but tells its time', async () => {
+test('with stamps disabled, a node stamps nothing but still sends its time to its peers', async () => {
   const { node, stamper, pass } = leaderWith([0, 0, 0], false);
   await pass(5000);
   expect([stamper.stamp(), node.told]).toEqual([undefined, [2, 3]]);
 });
 
-test('sets times back ten minutes after a wrong majority was corrected', async () => {
+test('future stamps are set back ten minutes after a majority of wrong clocks was corrected', async () => {
   const { node, machine, propose, pass } = leaderWith([HOUR, HOUR, HOUR]);
   await pass(5000);
   await propose(put);
@@ -111,7 +111,7 @@ test('sets times back ten minutes after a wrong majority was corrected', async (
   expect(machine.stamps.of(2)?.atUnixMs).toBeLessThanOrEqual(NOON + node.nowMs);
 });
 
-test('sets nothing back for a clock that no majority agrees with', async () => {
+test('no stamp is set back for a clock that no majority agrees with', async () => {
   const { node, machine, propose, pass } = leaderWith([0, 0, null]);
   await pass(5000);
   await propose(put);

@@ -12,14 +12,14 @@ function alarmsAfter(polls: readonly (boolean | null)[]): boolean[] {
   });
 }
 
-it('raises an alarm while the address is gone, and changes nothing while that is unknown', () => {
+it("an alarm is raised while the host lacks the node's address, and is unchanged while that is unknown", () => {
   expect(alarmsAfter([true, null, false, null, true])).toEqual([false, false, true, true, false]);
 });
 
-it('says nothing of an address that the host never had', () => {
+it('no alarm is raised for an address that the host never had', () => {
   expect(alarmsAfter([false, false])).toEqual([false, false]);
 });
 
-it("tells this computer's address from one for documentation, and does not judge a name", async () => {
+it('the host has its loopback address but not a foreign one, and the answer for a name is unknown', async () => {
   expect(await Promise.all(['127.0.0.1', '203.0.113.77', 'db1'].map(hostHasAddress))).toEqual([true, false, null]);
 });

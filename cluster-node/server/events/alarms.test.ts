@@ -7,7 +7,7 @@ function watched() {
   return { events, alarms: new AlarmRegistry({ record: (event) => void events.push(event) }) };
 }
 
-it('tells an alarm once for each kind and member, and its end', () => {
+it('an alarm is logged once for each kind and member, and again when it ends', () => {
   const { events, alarms } = watched();
   alarms.raise({ kind: 'peerLog', memberSlot: 2, text: 'first' });
   alarms.raise({ kind: 'peerLog', memberSlot: 2, text: 'reworded' });
@@ -22,7 +22,7 @@ it('tells an alarm once for each kind and member, and its end', () => {
   ]);
 });
 
-it('ends an alarm that is not raised again in time', () => {
+it('a temporary alarm ends if it is not raised again in time', () => {
   const { events, alarms } = watched();
   const raise = (ms: number) => alarms.raiseFor({ kind: 'logUnreadable', text: 'failed' }, { ms, overText: 'reads' });
   raise(0);

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { RecorderSampleCounters } from '../../monitoring/recorder/tally.ts';
 import { NodeEventLog } from './event-log.ts';
 
-test('what another node does wrong a thousand times is told a few times, and everything else always', () => {
+test("a peer's repeated error is logged only 20 times, and other events are still logged", () => {
   const lines: string[] = [];
   const eventLog = new NodeEventLog({
     logger: pino({}, { write: (line: string) => void lines.push(line) }),
@@ -17,7 +17,7 @@ test('what another node does wrong a thousand times is told a few times, and eve
   expect(eventLog.after(0).at(-1)?.text).toBe('sees node-3 as leader under ballot 1.3');
 });
 
-test('a leader that steps down after it stood still says how late that is, before and after its first tick', () => {
+test('the event of a leader that steps down after a stall records the delay, before and after a tick', () => {
   const tally = new RecorderSampleCounters();
   const eventLog = new NodeEventLog({
     logger: pino({ level: 'silent' }),

@@ -33,7 +33,7 @@ test('a read index is closed to further reads before the core takes it, and not 
   expect(reported).toEqual(['taken after 1 inputs', 'read 1 waits for 7']);
 });
 
-test('the value of a reservation is made when its slot is offered, and fills it in the same turn', async () => {
+test("a reservation's value is built when its slot is offered, and fills it in the same iteration", async () => {
   const offer = (sequence: number): PaxosCoreEffect => ({ kind: 'slotReserved', request: request(sequence), slot: 8 });
   const { loop, inputs, done } = scripted([[], [], [deliver(7)], [offer(2)]]);
   for (const sequence of [1, 2])
@@ -54,13 +54,13 @@ test('the value of a reservation is made when its slot is offered, and fills it 
 test.for<[string, PaxosCoreEffect]>([
   ['filled', { kind: 'slotReserved', request: request(1), slot: 7 }],
   ['refused', { kind: 'refuse', request: request(1), reason: 'noLeader' }],
-])('a reservation that was %s gets no further slot', async ([, first]) => {
+])('offering another slot to a reservation that was %s violates an invariant', async ([, first]) => {
   const { loop } = scripted([[first, { kind: 'slotReserved', request: request(1), slot: 8 }]]);
   loop.reserve(request(1), () => Uint8Array.of(1));
   expect(await violationsOf(turn)).toEqual(['a reservation is offered one slot']);
 });
 
-test('a slot that is offered at a tick is filled in the same turn, before its client can leave', async () => {
+test('a slot offered at a tick is filled in the same loop iteration, before its client can leave', async () => {
   const { loop, inputs } = scripted([[], [{ kind: 'slotReserved', request: request(1), slot: 8 }]]);
   loop.reserve(request(1), () => Uint8Array.of(1));
   loop.submit({ kind: 'tick' });
@@ -68,7 +68,7 @@ test('a slot that is offered at a tick is filled in the same turn, before its cl
   expect(inputs.map(({ kind }) => kind)).toEqual(['reserve', 'tick', 'fill']);
 });
 
-test('the core hears of a departure once, and not after a stop', async () => {
+test('an abandoned request is passed to the core once, and not after a stop', async () => {
   const { loop, inputs } = scripted([]);
   const abandon = (sequence: number) => ({ kind: 'abandon', request: request(sequence) }) as const;
   for (const input of [abandon(1), link]) {
@@ -81,7 +81,7 @@ test('the core hears of a departure once, and not after a stop', async () => {
   expect(inputs).toEqual([abandon(1), link]);
 });
 
-test('a refused request is told apart from one whose outcome is unknown', async () => {
+test('the loop reports a refused request differently from one whose outcome is unknown', async () => {
   const reported: string[] = [];
   const effects: PaxosCoreEffect[] = [
     { kind: 'refuse', request: request(1), reason: 'busy' },
@@ -98,7 +98,7 @@ test('a refused request is told apart from one whose outcome is unknown', async 
   expect(reported).toEqual(['1 busy', '2 lost', 'fetch 40 from 3']);
 });
 
-test('an entry is applied once, and its result is told only when it is finished', async () => {
+test('a long entry is applied once, and its result is reported only when it is finished', async () => {
   const result = { request: request(1) } as AppliedEntry;
   const steps = ['unfinished' as const, 'unfinished' as const, result, null];
   const reported: unknown[] = [];
@@ -114,7 +114,7 @@ test('an entry is applied once, and its result is told only when it is finished'
   expect(done).toEqual(['applied 2']);
 });
 
-test('the core and waiting reads hear only of slots that are applied whole', async () => {
+test('the core and waiting reads are notified only of slots that are completely applied', async () => {
   let nowMs = 0;
   const { loop, inputs, done } = scripted([[deliver(7), deliver(8), deliver(9)]], {
     nowMs: () => (nowMs += 10),
@@ -126,7 +126,7 @@ test('the core and waiting reads hear only of slots that are applied whole', asy
   expect(inputs.slice(1)).toEqual([7, 8, 9].map((upTo) => ({ kind: 'applied', upTo })));
 });
 
-test('a value that changed in memory is noticed before it is applied', async () => {
+test('a value that was corrupted in memory violates an invariant before it is applied', async () => {
   const entry = { ...entryOf(7), value: Uint8Array.of(0) };
   const { loop } = scripted([[deliver(6), { kind: 'deliver', entry }]]);
   loop.submit(link);
@@ -134,7 +134,7 @@ test('a value that changed in memory is noticed before it is applied', async () 
 });
 
 test.for(['in its turn', 'before a snapshot'])(
-  'a node that stops while it applies %s goes no further',
+  'a node that stops while it applies an entry %s applies and installs nothing more',
   async (when) => {
     const applied: number[] = [];
     const { loop, inputs, done } = scripted([[deliver(1), deliver(2)]], {
@@ -149,7 +149,7 @@ test.for(['in its turn', 'before a snapshot'])(
   },
 );
 
-test('a snapshot waits for all decided entries, however long they take', async () => {
+test('a snapshot is installed only after all decided entries are applied, however long they take', async () => {
   let [nowMs, steps] = [0, 0];
   const { loop, done } = scripted([[deliver(1), deliver(2), deliver(3)]], {
     nowMs: () => (nowMs += 10),
@@ -163,7 +163,7 @@ test('a snapshot waits for all decided entries, however long they take', async (
   expect(done.slice(-2)).toEqual(['applied 3', 'install after 12 steps']);
 });
 
-test('a snapshot waits for the entries behind a long one that has just ended', async () => {
+test('a snapshot is installed only after the entries behind a long entry that has just ended', async () => {
   let [nowMs, isLong] = [0, true];
   const event: PaxosCoreEffect = { kind: 'event', event: { kind: 'leaderChanged', leader: 2, ballot: 1026 } };
   const { loop, done } = scripted([[deliver(1), deliver(2)], [event]], {
@@ -198,7 +198,7 @@ test('each record is given to the log once, in order', async () => {
   expect(records.map(({ sequence }) => sequence)).toEqual([1, 2, 3]);
 });
 
-test('a vote leaves once, and at once if its record is durable already', async () => {
+test('a vote is sent once, and immediately if its record is already durable', async () => {
   const { loop, done } = scripted([[send(2, 1)], [], [], [send(3, 2), send(4, 3)]], { log });
   for (const input of [link, { kind: 'durable', upTo: 2 }, { kind: 'durable', upTo: 1 }, link] as const) {
     loop.submit(input);

@@ -6,7 +6,7 @@ import type { PaxosCoreEffect, PaxosCoreInput } from '../../paxos/interface.ts';
 import { EntryDamagedError } from '../../storage/errors.ts';
 import { entryOf, log, persist, scripted, send, turn } from './loop-under-test.ts';
 
-test('a message that reports a vote leaves only when that is on disk', async () => {
+test('a message that reports a vote is sent only when the vote is on disk', async () => {
   const { loop, done } = scripted([[persist(1), send(2, 1), send(3, 0), persist(2), send(4, 2)]]);
   loop.submit({ kind: 'tick' });
   await turn();
@@ -19,7 +19,7 @@ test('a message that reports a vote leaves only when that is on disk', async () 
   expect(done.at(-1)).toBe('send nack to 4');
 });
 
-test('the core gathers a proposal only if another one follows at once', async () => {
+test('the core holds a proposal back for a batch only if another proposal follows at once', async () => {
   const { loop, gathering } = scripted([]);
   const own = { kind: 'propose', request: { origin: 1, boot: 1, sequence: 1 }, value: Uint8Array.of(1) } as const;
   const forwarded: PaxosCoreInput = { kind: 'message', from: 2, message: { ...own, kind: 'forward', hops: 0 } };
@@ -28,7 +28,7 @@ test('the core gathers a proposal only if another one follows at once', async ()
   expect(gathering).toEqual([true, true, false, false, false]);
 });
 
-test('what goes to others leaves before the disk is woken', async () => {
+test('messages to peers are sent before the disk write starts', async () => {
   const done: string[] = [];
   const { loop } = scripted([[send(2, 0), persist(1)]], {
     peers: { send: (to) => done.push(`send to ${to}`), flush: () => done.push('sent') },
@@ -39,7 +39,7 @@ test('what goes to others leaves before the disk is woken', async () => {
   expect(done).toEqual(['send to 2', 'sent', 'write']);
 });
 
-test('what was decided is executed while others, and the disk, are busy with what comes next', async () => {
+test('decided entries are applied after the next messages and the next disk write have started', async () => {
   const deliver = (slot: number): PaxosCoreEffect => ({ kind: 'deliver', entry: entryOf(slot) });
   const { loop, done, inputs } = scripted([[deliver(7), deliver(8), persist(1), send(2, 0)]]);
   loop.submit({ kind: 'link', member: 2, up: true });
@@ -48,7 +48,7 @@ test('what was decided is executed while others, and the disk, are busy with wha
   expect(inputs.at(-1)).toEqual({ kind: 'applied', upTo: 8 });
 });
 
-test('whoever hears of an event finds executed what was decided before it', async () => {
+test('an event is reported only after all entries that were decided before it are applied', async () => {
   const configuration = firstConfiguration([]);
   const event: PaxosCoreEffect = { kind: 'event', event: { kind: 'configurationChanged', configuration, slot: 7 } };
   const { loop, done } = scripted([[{ kind: 'deliver', entry: entryOf(7) }, event]], {
@@ -59,7 +59,7 @@ test('whoever hears of an event finds executed what was decided before it', asyn
   expect(done).toEqual(['apply 7', 'applied 7', 'configurationChanged']);
 });
 
-test('what was decided is executed before a snapshot takes its place', async () => {
+test('decided entries are applied before a snapshot replaces the state', async () => {
   const { loop, done } = scripted([[{ kind: 'deliver', entry: entryOf(7) }]], {
     onInstall: (slot) => done.push(`install ${slot}`),
   });
@@ -69,7 +69,7 @@ test('what was decided is executed before a snapshot takes its place', async () 
   expect(done).toEqual(['apply 7', 'applied 7', 'install 20']);
 });
 
-test('the loop is woken for its disk only when somebody waits for nothing else', async () => {
+test('the loop awaits a disk write only if a message or a decision depends on it', async () => {
   const awaited: boolean[] = [];
   let isAlone = false;
   const { loop } = scripted([[persist(1)], [persist(2), send(2, 2)], [persist(3)]], {
@@ -86,7 +86,7 @@ test('the loop is woken for its disk only when somebody waits for nothing else',
   expect(awaited).toEqual([false, true, true]);
 });
 
-test('the inputs of one turn make one write', async () => {
+test('the records of one loop iteration share one disk write', async () => {
   const { loop, done, records } = scripted([[persist(1)], [persist(2)], [persist(3)]]);
   for (let member = 1; member <= 3; member++) loop.submit({ kind: 'link', member, up: true });
   await turn();
@@ -94,7 +94,7 @@ test('the inputs of one turn make one write', async () => {
   expect(done).toEqual(['flush']);
 });
 
-test('a tick that was taken is a sign of life, and a stopped loop gives none', async () => {
+test('each processed tick is reported as a sign of life, and a stopped loop reports none', async () => {
   let ticked = 0;
   const { loop } = scripted([], { onTicked: () => void ticked++ });
   loop.submit({ kind: 'tick' });
@@ -106,7 +106,7 @@ test('a tick that was taken is a sign of life, and a stopped loop gives none', a
   expect(ticked).toBe(1);
 });
 
-test('a tick is taken after what came in the same turn, and once', async () => {
+test('ticks in one loop iteration are merged, and processed after the other inputs', async () => {
   const { loop, inputs } = scripted([]);
   loop.submit({ kind: 'tick' });
   loop.submit({ kind: 'tick' });
@@ -115,7 +115,7 @@ test('a tick is taken after what came in the same turn, and once', async () => {
   expect(inputs.map(({ kind }) => kind)).toEqual(['link', 'tick']);
 });
 
-test('knowledge alone waits for a record that must be written, unless a message waits for it', async () => {
+test('a decided record causes no disk write of its own, unless a message waits for it', async () => {
   const decided: PaxosCoreEffect = { kind: 'persist', sequence: 1, record: { kind: 'decided', upTo: 1 } };
   const { loop, done, records } = scripted([[decided], [send(2, 1)]]);
   loop.submit({ kind: 'tick' });
@@ -129,7 +129,7 @@ test('knowledge alone waits for a record that must be written, unless a message 
   loop.stop();
 });
 
-test('knowledge that still waits when the node stops is given to the log', async () => {
+test('a decided record that is still unwritten when the node stops is given to the log', async () => {
   const decided: PaxosCoreEffect = { kind: 'persist', sequence: 1, record: { kind: 'decided', upTo: 1 } };
   const { loop, records } = scripted([[decided]]);
   loop.submit({ kind: 'tick' });
@@ -139,7 +139,7 @@ test('knowledge that still waits when the node stops is given to the log', async
   expect(records).toHaveLength(1);
 });
 
-test('what is delivered is executed in order and reported in the same turn', async () => {
+test('delivered entries are applied in order, and reported to the core in the same iteration', async () => {
   const deliver = (slot: number): PaxosCoreEffect => ({ kind: 'deliver', entry: entryOf(slot) });
   const { loop, done, inputs } = scripted([[deliver(1), deliver(2)]]);
   loop.submit({ kind: 'tick' });
@@ -148,7 +148,7 @@ test('what is delivered is executed in order and reported in the same turn', asy
   expect(inputs).toEqual([{ kind: 'tick' }, { kind: 'applied', upTo: 2 }]);
 });
 
-test('of repeated prepares and promises one a member and page is held, of the highest ballot', async () => {
+test('of repeated prepares and promises, only the highest ballot is held for each member and page', async () => {
   const vote = (ballot: number, page: number): PaxosCoreEffect => ({
     kind: 'send',
     to: 2,
@@ -175,7 +175,7 @@ test('of repeated prepares and promises one a member and page is held, of the hi
   expect(left.sort()).toEqual(['prepare 3 to 2', 'prepare 3 to 3', 'promise 1025 to 2', 'promise 2049 to 2']);
 });
 
-test('an unreadable log answers a peer with nothing and is told', async () => {
+test('an unreadable log is reported, and the peer that asked for entries gets none', async () => {
   const readLog: PaxosCoreEffect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
   const readEntries = () => Promise.reject(new Error('damaged'));
   const { loop, done, inputs } = scripted([[readLog]], { log: { ...log, readEntries } });
@@ -206,7 +206,7 @@ test('a damaged entry ends the node unless a snapshot has it', async () => {
   expect(inputs.at(-1)).toMatchObject({ kind: 'logRead', entries: [], snapshotSlot: 5 });
 });
 
-test('a log that cannot give an entry answers with the slot of the snapshot, one that can does not', async () => {
+test("a peer gets the snapshot's slot only if the log cannot return the requested entry", async () => {
   let entries = [entryOf(5)];
   const readEntries = () => Promise.resolve(entries);
   const readLog: PaxosCoreEffect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
@@ -236,7 +236,7 @@ test('a member that is offered the snapshot gets no entries', async () => {
   expect(inputs.slice(1)).toEqual([{ kind: 'logRead', to: 2, fromSlot: 5, entries: [], snapshotSlot: 60 }]);
 });
 
-test('ticks and messages pass a long entry, and a new configuration waits for it', async () => {
+test('ticks and messages are handled during a long entry, but a new configuration waits for it', async () => {
   const deliver = (slot: number): PaxosCoreEffect => ({ kind: 'deliver', entry: entryOf(slot) });
   const member = { memberSlot: 1, nodeId: 'n-test0001', name: 'a', address: 'a', peerPort: 1, clientPort: 2 };
   const configuration = firstConfiguration([member]);
@@ -298,7 +298,7 @@ test.for([
   },
 );
 
-test('who waits for a long entry runs before the next begins, and a stop finishes the one that has begun', async () => {
+test('callers of a long entry resume before the next entry begins, and a stop finishes a begun entry', async () => {
   const { loop, machine } = slowlyApplying([entryOf(1), entryOf(2)]);
   await turn();
   machine.endsUpTo = 1;
@@ -311,7 +311,7 @@ test('who waits for a long entry runs before the next begins, and a stop finishe
   expect(machine.isSettled).toBe(true);
 });
 
-test('after stop nothing is taken and nothing held back is sent', async () => {
+test('a stopped loop takes no input and sends no deferred message', async () => {
   const { loop, done, inputs } = scripted([[persist(1), send(2, 1)]]);
   loop.submit({ kind: 'tick' });
   await turn();

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type DeferredMessage, DeferredMessages } from './held-messages.ts';
 
-test('no acceptance replaces another, and each leaves once, when its own record is durable', () => {
+test('each deferred acceptance is sent once, when its own record is durable, and replaces no other', () => {
   const held = new DeferredMessages();
   const votes = [1, 2, 3].map(
     (record): DeferredMessage => ({

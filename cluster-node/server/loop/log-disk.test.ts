@@ -12,7 +12,7 @@ function started(unsyncedBytes = 0) {
 test.for([
   { code: 'ENOSPC', kind: 'diskFull', isFull: true },
   { code: 'EMFILE', kind: 'outOfDescriptors', isFull: false },
-])('a log that is stalled by $code raises $kind until it goes on', ({ code, kind, isFull }) => {
+])('a log that is stalled by $code raises the alarm $kind until it resumes', ({ code, kind, isFull }) => {
   const { alarms, disk } = started();
   expect(disk.isFull).toBe(false);
   disk.onStalled(true, Object.assign(new Error(code), { code }));

@@ -71,7 +71,7 @@ test('a message reaches the core only from a peer whose log is admitted, and onl
   expect(submit.mock.calls).toEqual([[{ kind: 'message', from: 2, message: accept }]]);
 });
 
-test('entries are dropped while the disk or the machine is far behind', () => {
+test('entries from peers are dropped while the disk or the state machine has a backlog', () => {
   const { peers, logDisk, isLoopBacklogged, submit } = started();
   isLoopBacklogged.mockReturnValueOnce(true);
   peers.onMessage(2, accept);
@@ -114,7 +114,7 @@ test('every new connection begins a comparison of the logs', () => {
   expect(submit.mock.calls).toEqual([true, false].map((up) => [{ kind: 'link', member: 2, up }]));
 });
 
-test('a stranger may report its log, but its digests and other calls do not count', () => {
+test("a non-member's log report is accepted, but its digests and other calls are ignored", () => {
   const { peers, links, transport, check, logs, onMemberCall } = started();
   const log = { slot: 1, checksum: 2, echo: null, asks: false, servesUnder: null, isOdd: false, outvotes: false };
   for (const from of [2, STRANGER]) {
@@ -131,13 +131,13 @@ test('a stranger may report its log, but its digests and other calls do not coun
   expect(transport.send.mock.calls).toEqual([[2, digest]]);
 });
 
-test('the ages of leases count only for slots at which the logs agree', () => {
+test("a peer's lease ages are accepted only for slots at which the logs agree", () => {
   const { peers, onMemberCall } = started();
   peers.onMemberCall(2, frameOf({ leaseAges: [7, 8].map((slot) => [slot, 900]) }));
   expect(onMemberCall.mock.calls).toEqual([[2, { leaseAges: [[7, 900]] }]]);
 });
 
-test('each other call goes to its owner', () => {
+test('alerts, local readers and revocations from a member each reach their own handler', () => {
   const { peers, onGossip, submit, revocations, onMemberCall } = started();
   for (const frame of [frameOf({ alerts: 'text' }), frameOf({ hasLocalReaders: false }), revoked])
     peers.onMemberCall(2, frame);
@@ -172,7 +172,7 @@ test('a node whose log differs gives nobody its snapshot', () => {
   expect(destroy).toHaveBeenCalledOnce();
 });
 
-test('a recovery is overtaken when the former majority returns before the first write', () => {
+test('a recovery counts as overtaken if the former majority returns before the first write', () => {
   const { links, peers, hasServed } = started();
   expect(links.isOvertaken).toBe(false);
   peers.onFormer?.({ nodeId: 'n-aaaaaaaa', clusterId: 'c-aaaaaaaa' } as HelloFrame);
@@ -181,7 +181,7 @@ test('a recovery is overtaken when the former majority returns before the first 
   expect(links.isOvertaken).toBe(false);
 });
 
-test('an overtaken node tells its peers, now and when they connect', () => {
+test('a node that has heard the former majority tells its peers, at once and when they connect', () => {
   const [told, note] = [started(), frameOf({ formerQuorum: true })];
   const { peers, transport } = started();
   peers.onFormer?.({ nodeId: 'n-aaaaaaaa', clusterId: 'c-aaaaaaaa' } as HelloFrame);
@@ -193,7 +193,7 @@ test('an overtaken node tells its peers, now and when they connect', () => {
   expect(told.links.isOvertaken).toBe(true);
 });
 
-test('a new configuration comes into force, with its connections and without the alarms of former members', () => {
+test('a new configuration connects to the new members, and clears the alarms of former members', () => {
   const { links, membership, transport, alarms, disks } = started();
   alarms.raise({ kind: 'peerDisk', memberSlot: 3, text: 'another disk' });
   links.onConfiguration({ ...firstConfiguration([1, 2, 4].map(exampleMember)), configId: 2 }, 30);
@@ -202,7 +202,7 @@ test('a new configuration comes into force, with its connections and without the
   expect(transport.reach).toHaveBeenCalledWith(expect.arrayContaining([expect.objectContaining({ memberSlot: 4 })]));
 });
 
-test("a client's address for a member is tried only while that member is absent", () => {
+test("a member's new address from a client is tried only while that member is disconnected", () => {
   const { links, membership, transport } = started();
   const places = [2, 3].map((slot) => ({ ...exampleMember(slot), address: 'moved' }));
   links.expectAt(places);

@@ -26,12 +26,12 @@ function started(heartbeatMs: number) {
   return { node, ticker, pass };
 }
 
-test('an idle node ticks once a heartbeat, or more often if that is long', () => {
+test('an idle node ticks once per heartbeat, and at least every 200 ms', () => {
   expect(started(50).pass(150)).toEqual([50, 50, 50]);
   expect(started(1000).pass(400)).toEqual([200, 200]);
 });
 
-test('work for the core ends the rest at once, and that tick is not late', () => {
+test('work for the core triggers a tick at once, and that tick does not count as late', () => {
   const { ticker, pass } = started(50);
   pass(30);
   ticker.wakeBy(Number.NEGATIVE_INFINITY);
@@ -46,7 +46,7 @@ test('a tick that runs early replaces the planned one', () => {
   expect(pass(51)).toEqual([45, 50]);
 });
 
-test('ticks come quickly while work is left', () => {
+test('the node ticks every 10 ms while work is left', () => {
   const { node, pass } = started(50);
   node.hasWork = true;
   expect(pass(80)).toEqual([50, 10, 10, 10]);

@@ -11,7 +11,7 @@ const previous = 'c-00000001/2/1';
 const detectorOf = (generation: Generation) =>
   new FormerQuorumDetector({ clusterId, generation }, { readSync: () => null, write: vi.fn() });
 
-it('has returned from when a quorum of the previous generation connects at the same time', () => {
+it('the former quorum counts as returned once enough of its nodes connect at the same time', () => {
   const former = detectorOf({ ...generation, formerQuorum: 2 });
   former.hear({ nodeId: 'n-2', clusterId: previous }, 0);
   former.hear({ nodeId: 'n-2', clusterId: previous }, 1000);
@@ -24,7 +24,7 @@ it('has returned from when a quorum of the previous generation connects at the s
   expect(former.hasReturned).toBe(true);
 });
 
-it('has returned when a quorum connects of a generation that two interrupted recoveries have not superseded', () => {
+it('the former quorum counts as returned if it is of a generation before two interrupted recoveries', () => {
   const former = detectorOf({ ...generation, formerQuorum: 2, earlierQuorums: [2] });
   former.hear({ nodeId: 'n-1', clusterId: previous }, 0);
   former.hear({ nodeId: 'n-2', clusterId: 'c-00000001' }, 0);
@@ -33,13 +33,13 @@ it('has returned when a quorum connects of a generation that two interrupted rec
   expect(former.hasReturned).toBe(true);
 });
 
-it('never returns after a restore, which has fenced a majority', () => {
+it('the former quorum never counts as returned after a restore, which has fenced a majority', () => {
   const former = detectorOf(generation);
   for (const nodeId of ['n-2', 'n-3']) former.hear({ nodeId, clusterId: previous }, 0);
   expect(former.hasReturned).toBe(false);
 });
 
-it('outlives a restart, and holds back a reinstated recovery, but not a new one', async ({ onTestFinished }) => {
+it('a returned former quorum survives a restart, and blocks no new recovery', async ({ onTestFinished }) => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-former-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const open = (startedAtUnixMs: number, number = generation.number) => {

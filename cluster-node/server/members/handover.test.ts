@@ -50,7 +50,7 @@ test('a hand-over whose target stood for election and failed ends when this node
   expect(await handingOver).toEqual({ outcome: 'failed', believedLeader: 1, reason });
 });
 
-test('a hand-over that the core still follows after its caller gave up refuses the next', async () => {
+test('a hand-over is refused while the core still runs an earlier one whose caller gave up', async () => {
   const { handover, tell, change } = leading();
   expect(await handover.to(2, 1)).toMatchObject({ outcome: 'unknown' });
   change({ transferTarget: 2 });
@@ -64,7 +64,7 @@ test('a hand-over that the core still follows after its caller gave up refuses t
   expect(await third).toMatchObject({ outcome: 'failed', reason: 'the target is not connected' });
 });
 
-test('the best successor is the voter with the most of the log among those heard of lately', () => {
+test('the best next leader is the recently heard voter with the most decided slots', () => {
   const { members, ...rest } = firstConfiguration([1, 2, 3, 4].map(exampleMember));
   const learner = members.map((member) => (member.memberSlot === 4 ? { ...member, role: 'learner' as const } : member));
   const peer = (member: number, heardMsAgo: number | null, decidedUpTo: number) =>

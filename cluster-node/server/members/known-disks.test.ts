@@ -14,7 +14,7 @@ const never = (error: unknown) => {
   throw error;
 };
 
-it('knows a disk again, after a restart too, and turns another one away', async () => {
+it("a peer's known disk is accepted, also after a restart, and another disk is refused", async () => {
   const first = await KnownPeerDisks.open(dir, never);
   expect(first.meet(2, 'aaaa')).toBeNull();
   expect(first.meet(3, 'bbbb')).toBeNull();
@@ -26,7 +26,7 @@ it('knows a disk again, after a restart too, and turns another one away', async 
   await second.close();
 });
 
-it('tells an older copy of a disk by its log, after a restart too', async () => {
+it("an older copy of a peer's disk is detected by its shorter log, also after a restart", async () => {
   const first = await KnownPeerDisks.open(dir, never);
   first.meet(2, 'aaaa');
   for (const syncedUpTo of [10, 10, 500]) expect(first.follow(2, syncedUpTo)).toBeNull();
@@ -40,7 +40,7 @@ it('tells an older copy of a disk by its log, after a restart too', async () => 
   await second.close();
 });
 
-it('remembers the length of a log although it is killed', async () => {
+it("the length of a peer's log is remembered even if this node is killed", async () => {
   const killed = await KnownPeerDisks.open(dir, never);
   killed.meet(2, 'aaaa');
   killed.follow(2, 500);
@@ -49,7 +49,7 @@ it('remembers the length of a log although it is killed', async () => {
   expect(next.follow(2, 481)).toMatch(/ends with record 481 and had record 500.*its drive has lost writes/);
 });
 
-it('forgets who is a member no more', async () => {
+it('the disk of a removed member is forgotten', async () => {
   const disks = await KnownPeerDisks.open(dir, never);
   disks.meet(2, 'aaaa');
   disks.keep([1, 3]);
@@ -57,7 +57,7 @@ it('forgets who is a member no more', async () => {
   await disks.close();
 });
 
-it('does not believe a damaged note, says so, and goes on', async () => {
+it('a damaged file of known disks is reported, ignored and rebuilt', async () => {
   const disks = await KnownPeerDisks.open(dir, never);
   disks.meet(2, 'aaaa');
   await disks.close();

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { MAX_LEADER_SITE_BACKOFF_MS, LeaderSiteBackoff } from './site-backoff.ts';
 
-it('waits longer after each setback, until the site has led for the longest wait', () => {
+it('the wait before a return to the preferred site grows with each setback, until the site has led long', () => {
   const patience = new LeaderSiteBackoff(300);
   const waitAfter = (ledMs: number) => {
     patience.onLeaderInSite(0);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { LogRateLimiter } from './line-limit.ts';
 
-test('lets so many lines through in a window and tells how many it left out', () => {
+test('the log rate limiter passes a fixed number of lines per window, and counts the dropped lines', () => {
   let now = 0;
   const limit = new LogRateLimiter({ atMost: 2, perMs: 1000, now: () => now });
   expect([limit.next(), limit.next(), limit.next(), limit.next()]).toEqual([0, 0, null, null]);

@@ -41,7 +41,7 @@ async function proxyTo(port: number) {
   return { url: `http://127.0.0.1:${await listen(server)}`, user: 'a', password: 'b', except: [] };
 }
 
-test('a proxy tunnels HTTPS and forwards HTTP, and only it sees its login', async () => {
+test('a proxy tunnels HTTPS and forwards HTTP, and only the proxy sees the proxy login', async () => {
   const port = await secureEcho();
   const proxy = await proxyTo(port);
   const url = `https://127.0.0.1:${port}/a?b`;
@@ -53,7 +53,7 @@ test('a proxy tunnels HTTPS and forwards HTTP, and only it sees its login', asyn
   await expect(put(`https://127.0.0.2:${port}`, { ca, proxy })).rejects.toMatchObject({ kind: 'wrongName' });
 });
 
-test('a failure has a kind', async () => {
+test('a failed request is classified as untrusted, not TLS, silent or proxy unreachable', async () => {
   const silent = await listen(createServer(() => undefined));
   const halting = await listen(createServer((_, response) => response.write('half')));
   await expect(put(`https://127.0.0.1:${await secureEcho()}`)).rejects.toMatchObject({ kind: 'untrusted' });
@@ -64,7 +64,7 @@ test('a failure has a kind', async () => {
   await expect(put(`http://127.0.0.1:${silent}`, { proxy })).rejects.toMatchObject({ kind: 'proxyUnreachable' });
 });
 
-test('an error of the body is not blamed on the service', async () => {
+test('an error from reading the request body is passed on, and not blamed on the server', async () => {
   const error = new Error('the disk failed');
   function* body() {
     yield Buffer.from('a');
@@ -86,6 +86,6 @@ test.for([
   ['fd00::/8', '[fd00::1]', false],
   ['fd00::443', '[fd00::443]', false],
   ['example.org', 'localhost', false],
-] as const)('with the exception %s, %s takes the proxy: %s', ([exception, host, takes]) => {
+] as const)('with the proxy exception %s, a request to %s uses the proxy: %s', ([exception, host, takes]) => {
   expect(shouldUseProxy(new URL(`https://${host}`), { url: 'http://proxy:3128', except: [exception] })).toBe(takes);
 });

@@ -8,11 +8,11 @@ import { encodeSnapshotChunkHeader, encodeSnapshotFrame } from './snapshot-frame
 const bytes = Buffer.alloc(128 * 1024, 'x');
 const frameAt = (offset: number) => encodeSnapshotFrame({ kind: 'chunk', offset, bytes });
 
-test('a head and its bytes are the frame that every release reads', () => {
+test("a snapshot chunk's header and its bytes form the frame that every release reads", () => {
   expect(Buffer.concat([encodeSnapshotChunkHeader(2 ** 33, bytes.length), bytes]).equals(frameAt(2 ** 33))).toBe(true);
 });
 
-test('the socket waits for a busy reader, who then gets every whole frame before the end', async () => {
+test('the socket pauses for a busy reader, which then gets every whole frame before the end', async () => {
   const socket = new PassThrough();
   const frames = new AsyncFrameReader(socket);
   socket.on('data', (chunk: Buffer) => {
@@ -27,7 +27,7 @@ test('the socket waits for a busy reader, who then gets every whole frame before
   await expect(frames.next()).rejects.toThrow('the connection ended too early');
 });
 
-test('bytes that are no frame fail the reader, not the process', async () => {
+test('an invalid frame fails the reader without crashing the process', async () => {
   const frames = new AsyncFrameReader(new PassThrough());
   const next = frames.next();
   frames.push(Buffer.alloc(4));

@@ -133,7 +133,7 @@ function decodesOrIsRefused(body: Buffer): boolean {
   return true;
 }
 
-test('every message comes back as it was sent', () => {
+test('every peer message decodes to what was encoded', () => {
   for (let seed = 1; seed <= 300; seed++) {
     const draw = new Draw(seed);
     for (const make of messages) {
@@ -164,7 +164,7 @@ test('every message comes back as it was sent', () => {
     expect(decodePeerFrame(bodyOf(frame))).toEqual(frame);
 });
 
-test('a frame cut short or with something behind it is refused', () => {
+test('a frame that is truncated or has trailing bytes is refused', () => {
   const draw = new Draw(7);
   for (const make of messages) {
     const body = bodyOf(make(draw));
@@ -174,7 +174,7 @@ test('a frame cut short or with something behind it is refused', () => {
   }
 });
 
-test('garbage is refused and never anything worse', () => {
+test('random or corrupted bytes are decoded or refused, and cause no other error', () => {
   for (let seed = 1; seed <= 3000; seed++) {
     const draw = new Draw(seed);
     expect(decodesOrIsRefused(Buffer.from(draw.bytes(80)))).toBe(true);
@@ -184,26 +184,26 @@ test('garbage is refused and never anything worse', () => {
   }
 });
 
-test('a count that the frame cannot hold allocates nothing', () => {
+test('an item count that the frame cannot hold is refused before any allocation', () => {
   const body = bodyOf({ kind: 'accept', ballot: 1, entries: [], decidedUpTo: 0 });
   body.writeUInt32LE(0xffffffff, 9);
   expect(() => decodePeerFrame(body)).toThrow(/items do not fit/);
 });
 
-test('a value is a copy of what was received', () => {
+test('a decoded value does not share memory with the received frame', () => {
   const body = bodyOf({ kind: 'forward', request: new Draw(1).request(), value: Uint8Array.of(1, 2, 3), hops: 0 });
   const message = decodePeerFrame(body);
   body.fill(0);
   expect(message).toMatchObject({ value: Uint8Array.of(1, 2, 3) });
 });
 
-test('numbers out of their range are not sent', () => {
+test('encoding refuses numbers that are out of range', () => {
   expect(() => encodePeerFrame({ kind: 'transferLeadership', ballot: -1 })).toThrow(RangeError);
   expect(() => encodePeerFrame({ kind: 'transferLeadership', ballot: 1.5 })).toThrow(RangeError);
   expect(() => encodePeerFrame({ kind: 'transferLeadership', ballot: 2 ** 53 })).toThrow(RangeError);
 });
 
-test('a stream is cut into the same frames wherever it is broken', () => {
+test('a stream is split into the same frames wherever its chunks end', () => {
   const draw = new Draw(11);
   const frames = Array.from({ length: 40 }, () =>
     (messages[draw.below(messages.length)] as (d: Draw) => PeerFrame)(draw),
@@ -223,7 +223,7 @@ test('a stream is cut into the same frames wherever it is broken', () => {
 });
 
 test.each([1000, 16_384, 70_001])(
-  'decoded values outlast the memory in which chunks of %i bytes are joined',
+  'decoded values stay intact when the buffer that joins chunks of %i bytes is reused',
   (step) => {
     const values = [300, 70_000, 5000, 500_000, 10, 900_000, 400_000, 400_000].map((bytes, at) =>
       Buffer.alloc(bytes, `value ${at}`),

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import { InFlightLogPage } from './in-flight-page.ts';
 
-test('a page is sent again, and accepts go on, only once a later heartbeat is answered', () => {
+test('a log page is resent, and accepts resume, only once a later heartbeat is answered', () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const link = new InFlightLogPage();

@@ -80,7 +80,7 @@ async function connectedPair() {
   return { clock, filter: origin?.filter, abandoned, forward, next };
 }
 
-it('drops a write that was abandoned while it waited to be sent', async () => {
+it('a forwarded write is dropped if it was abandoned while it waited to be sent', async () => {
   const { filter, abandoned, forward, next } = await connectedPair();
   const heal = filter?.add({ links: [{ from: 1, to: 2 }], delayMs: () => 600_000 });
   for (const sequence of [1, 2]) forward(sequence);
@@ -89,7 +89,7 @@ it('drops a write that was abandoned while it waited to be sent', async () => {
   expect(await next()).toBe('forward 2');
 });
 
-it('refuses writes that arrive just after an interruption, so that their node decides again', async () => {
+it('forwarded writes that arrive just after a stall are refused, so that their origin decides again', async () => {
   const { clock, forward, next } = await connectedPair();
   clock.mockReturnValue(1100);
   forward(1);

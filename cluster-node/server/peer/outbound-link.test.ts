@@ -35,7 +35,7 @@ async function textsOf(signer: KeyPair, ...trusted: KeyPair[]) {
   return { ca: trusted.map(({ certificate }) => certificate).join(''), cert, key };
 }
 
-it("stays through a renewal and a new authority, and ends when the peer's is withdrawn", async () => {
+it("a link stays up through a renewal and a new CA, and ends when the peer's CA is withdrawn", async () => {
   const old = await createCertificateAuthority(hello.clusterId, Date.now());
   const next = await createCertificateAuthority(hello.clusterId, Date.now());
   const accepted: tls.TLSSocket[] = [];
@@ -78,7 +78,7 @@ it("stays through a renewal and a new authority, and ends when the peer's is wit
   expect(await down.promise).toBe('its CA is no longer trusted');
 });
 
-it('finds the port closed after the peer has ended the connection and stopped listening', async () => {
+it('a link reports a closed port after the peer has ended the connection and stopped listening', async () => {
   const authority = await createCertificateAuthority(hello.clusterId, Date.now());
   const texts = await textsOf(authority, authority);
   const server = tls.createServer(texts, (socket) => {
@@ -108,7 +108,7 @@ it('finds the port closed after the peer has ended the connection and stopped li
   expect((await afterFailure()).isPortClosed).toBe(false);
 });
 
-it('tells of a name that does not resolve, until the link is closed', async () => {
+it('a link reports a name that does not resolve, until the link is closed', async () => {
   const authority = await createCertificateAuthority(hello.clusterId, Date.now());
   const failure = Object.assign(new Error('no such name'), { code: 'ENOTFOUND', hostname: 'localhost' });
   const lookup = vi.spyOn(dns, 'lookup').mockRejectedValue(failure);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { MAX_PEER_QUEUE_BYTES, OutboundPeerQueue } from './outbound-queue.ts';
 
-test('past its bound the queue drops heartbeats first, then the oldest', () => {
+test('a full outbound queue drops heartbeats first, then the oldest frames', () => {
   const queue = new OutboundPeerQueue();
   const frame = (mark: number, isEssential: boolean) => ({
     bytes: Buffer.alloc(MAX_PEER_QUEUE_BYTES / 8, mark),
@@ -17,7 +17,7 @@ test('past its bound the queue drops heartbeats first, then the oldest', () => {
   expect(queue.isEmpty).toBe(true);
 });
 
-test('frames leave in order, in pieces no larger than asked for unless one frame alone is', () => {
+test('frames are taken in order, in chunks within the requested size unless one frame exceeds it', () => {
   const queue = new OutboundPeerQueue();
   for (const size of [3, 3, 10, 1]) queue.push({ bytes: Buffer.alloc(size, size), isEssential: true });
   const chunks: number[] = [];
@@ -25,7 +25,7 @@ test('frames leave in order, in pieces no larger than asked for unless one frame
   expect(chunks).toEqual([6, 10, 1]);
 });
 
-test('one frame above the bound waits among the others, and a second is dropped', () => {
+test("one frame above the queue's limit is queued with the others, and a second is dropped", () => {
   const queue = new OutboundPeerQueue();
   const huge = Buffer.alloc(MAX_PEER_QUEUE_BYTES + 1);
   for (const bytes of [huge, Buffer.alloc(1), huge]) queue.push({ bytes, isEssential: true });

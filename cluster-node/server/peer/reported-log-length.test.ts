@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ReportedLogLength } from './reported-log-length.ts';
 
-it('tells the length found at the start until a hello is accepted, and then each new vote once', () => {
+it('a node reports its log length at start until a hello is accepted, and then each new vote once', () => {
   const log = { foundUpTo: 10, votedUpTo: 30 };
   const length = new ReportedLogLength(log);
   expect(length.now).toBe(10);

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { KeyedQueue, singleFlight, withTimeout } from './bounded.ts';
 
-it('gives the fallback when the value does not come, and passes on a value or a rejection', async () => {
+it('withTimeout returns the fallback after the timeout, and passes on a value or a rejection', async () => {
   expect(await withTimeout(new Promise(() => {}), 1, 'late')).toBe('late');
   expect(await withTimeout(Promise.resolve('value'), 1000, 'late')).toBe('value');
   await expect(withTimeout(Promise.reject(new Error('broken')), 1000, 'late')).rejects.toThrow('broken');
 });
 
-it('does not start a job again while it hangs', async () => {
+it('singleFlight does not start a job again while it is running', async () => {
   let started = 0;
   const gate = Promise.withResolvers<string>();
   const job = singleFlight(() => {
@@ -22,7 +22,7 @@ it('does not start a job again while it hangs', async () => {
   expect(started).toBe(2);
 });
 
-it('runs jobs of one key in order, also after one that failed, and other keys beside them', async () => {
+it('KeyedQueue runs the jobs of one key in order, also after a failure, and other keys in parallel', async () => {
   const queue = new KeyedQueue();
   const order: string[] = [];
   const gate = Promise.withResolvers<void>();

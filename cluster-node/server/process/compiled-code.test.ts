@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { compileWithCodeCache, saveCodeCache } from './compiled-code.ts';
 
-test('kept code is used only if it is intact, of this program, and nobody else could write it', async () => {
+test('the code cache is used only if it is intact, of this program, and not writable by others', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-compiled-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const [config, kept] = [join(folder, 'config.json'), join(folder, 'compiled.cache')];

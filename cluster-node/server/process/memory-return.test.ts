@@ -20,18 +20,18 @@ function node() {
   };
 }
 
-test('a busy node collects once when its store has shrunk, and keeps its heap', () => {
+test('a busy node collects garbage once when its store has shrunk, and keeps its heap size', () => {
   const pass = node();
   expect(pass(60, { store: 600, resident: 900, load: 1 })).toEqual([]);
   expect(pass(60, { store: 595, resident: 900, load: 1 })).toEqual([]);
   expect(pass(60, { store: 300, resident: 900, load: 1 })).toEqual(['collect']);
 });
 
-test('a warm node does not ask for a smaller heap', () => {
+test('an idle node with little resident memory does not shrink its heap', () => {
   expect(node()(600, { store: 0, resident: 170, load: 0 })).toEqual([]);
 });
 
-test('a calm node shrinks its heap once, even in vain, and stops when work comes', () => {
+test('an idle node tries once to shrink a large heap, and stops when work arrives', () => {
   const pass = node();
   expect(pass(60, { store: 600, resident: 710, load: 0 })).toEqual([]);
   expect(pass(600, { store: 600, resident: 800, load: 0 })).toEqual(['save', 'collect', 'speed']);

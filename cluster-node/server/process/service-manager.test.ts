@@ -4,7 +4,7 @@ import { systemdManager } from './service-manager.ts';
 beforeEach(() => vi.useFakeTimers());
 afterEach(() => vi.useRealTimers());
 
-it('asks for patience with what it is at, until it is ready', () => {
+it("a starting node extends systemd's timeout and reports its progress, until it is ready", () => {
   const sent: string[] = [];
   const manager = systemdManager((message) => sent.push(message), null);
   manager.starting(() => 'it executes its log');
@@ -15,14 +15,14 @@ it('asks for patience with what it is at, until it is ready', () => {
   expect(sent.slice(2)).toEqual(['STATUS=it is running', 'READY=1']);
 });
 
-it('gives signs of life no more often than is needed', () => {
+it("a node notifies systemd's watchdog only once per interval", () => {
   const sent: string[] = [];
   const manager = systemdManager((message) => sent.push(message), 10_000);
   for (let nowMs = 0; nowMs < 30_000; nowMs += 10) manager.alive(nowMs);
   expect(sent).toEqual(['WATCHDOG=1', 'WATCHDOG=1', 'WATCHDOG=1']);
 });
 
-it('says again that it is ready with each sign of life, until it stops', () => {
+it('a node repeats READY=1 with each watchdog notification, until it stops', () => {
   const sent: string[][] = [];
   const manager = systemdManager((...message) => sent.push(message.filter((one) => one !== undefined)), 10_000);
   manager.alive(0);
@@ -34,7 +34,7 @@ it('says again that it is ready with each sign of life, until it stops', () => {
   expect(signs).toEqual([['WATCHDOG=1'], ['WATCHDOG=1', 'READY=1'], ['WATCHDOG=1']]);
 });
 
-it('gives none where nobody waits for them', () => {
+it('a node sends no watchdog notification if systemd has no watchdog for it', () => {
   const sent: string[] = [];
   systemdManager((message) => sent.push(message), null).alive(1);
   expect(sent).toEqual([]);

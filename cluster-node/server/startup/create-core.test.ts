@@ -30,7 +30,7 @@ test.for([FIRST, SECOND])("after a restart, a leader still discards a deposed le
   expect(takeOver(restart(config, config))).toEqual(['', 'barrier']);
 });
 
-test('a barrier of an earlier generation discards nothing', () => {
+test('a barrier of an earlier generation discards no accepted entry', () => {
   expect(takeOver(restart(SECOND, FIRST))).toEqual(['earlier', 'barrier']);
 });
 

@@ -10,7 +10,7 @@ test.each([
   ['valid', serializeDuties({ duties: { revision: 7 }, secrets: {} }), 7],
   ['damaged', '{', 0],
   ['missing', null, 0],
-])('a starting node can wait for the revision of a %s file', async (_, text, revision) => {
+])('a starting node waits for a %s duties file to load, and then knows its revision', async (_, text, revision) => {
   vi.useFakeTimers({ toFake: ['setTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
   const path = join(temporaryDisk(), 'duties.json');
@@ -47,7 +47,7 @@ test.each([
   expect(await check()).toBe(false);
 });
 
-test('a follower hears each change of the duties, and keeps them while the file is damaged', async () => {
+test('a subscriber gets each change of the duties, and none while the file is damaged', async () => {
   const path = join(temporaryDisk(), 'duties.json');
   const watch = new DutiesFileMonitor(path, pino({ enabled: false }));
   const heard: (number | undefined)[] = [];

@@ -82,7 +82,7 @@ test('the client port refuses what the file or a peer has revoked, also after th
   expect([certificates.revoked, clientTls?.trust?.revoked]).toEqual([revoked('A', 'B', 'C'), revoked('A', 'B', 'C')]);
 });
 
-test('a changed file is noticed although the check comes long after the change', async () => {
+test('a changed certificate file is noticed although the check comes long after the change', async () => {
   const { load, write } = nodeFolder();
   const { certificates } = load();
   const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + DAY_MS);

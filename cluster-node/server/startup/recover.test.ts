@@ -144,7 +144,7 @@ test.for([
   expect(await readQuarantine(dataDir)).toMatchObject({ isOver: true, count: 1 });
 });
 
-test.for([1, 2])('a quarantine that is over changes nothing, also after %i of them', async (count) => {
+test.for([1, 2])('a quarantine that is over does not affect the start, also after %i of them', async (count) => {
   const { dataDir, restart } = await nodeWithWrongState();
   const over = { trustedUpTo: 0, reason: 'differs', count, atUnixMs: Date.now(), isOver: false };
   await leaveQuarantine(dataDir, over);

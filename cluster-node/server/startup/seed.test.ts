@@ -49,7 +49,7 @@ test('a node without data begins with the seed, and uses no member slot of an ea
   expect(await store.slots()).toEqual([3]);
 });
 
-test('the revision is raised as the configuration says', async () => {
+test('installing a seed raises the revision by the configured amount', async () => {
   const { install, restore } = await seededNode();
   await install({ revisionBump: 1000 });
   expect((await restore(3)).revision).toBe(1004);
@@ -66,7 +66,7 @@ test.for([
   ['has trimmed its log', {}, { ...BLANK, firstSlot: 5 }],
   ['has decided a slot', {}, { ...BLANK, decidedUpTo: 4 }],
   ['has accepted a value', {}, { ...BLANK, accepted: [entry(4, 1, '')] }],
-] as const)('nothing is installed on a node that %s', async ([, seed, log]) => {
+] as const)('no seed is installed on a node that %s', async ([, seed, log]) => {
   const { store, install } = await seededNode();
   await install(seed, { ...log, accepted: [...log.accepted], faulty: [] });
   expect(await store.slots()).toEqual([]);
@@ -91,7 +91,7 @@ test('a node whose state ends before the seed must not vote', () => {
   expect(() => [assertSeedApplied(seed, 3), assertSeedApplied(null, 0)]).not.toThrow();
 });
 
-test('a seed without a standby state gets the state of its role, so a restored cluster stays what it was', () => {
+test('a seed without a standby state gets the state of its configured role, standby or successor', () => {
   const stateAs = (role: 'standby' | 'successor') =>
     prepareSeedMachine(new KeyValueMachine(), { revisionBump: 0, role }).admin;
   expect(stateAs('standby').isClosed).toBe(true);

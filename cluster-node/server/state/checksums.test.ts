@@ -9,14 +9,14 @@ function upTo(last: number, kept = 8): LogChecksums {
 const known = (checksums: LogChecksums) =>
   Array.from({ length: 30 }, (_, slot) => slot).filter((slot) => checksums.at(slot) !== null);
 
-it('keeps the last slots, and none from before a snapshot that skipped some', () => {
+it('log checksums are kept for the last slots, and dropped when a snapshot skips slots', () => {
   const checksums = upTo(10, 4);
   expect([known(checksums), checksums.at(7)]).toEqual([[7, 8, 9, 10], 2 ** 52 + 7]);
   checksums.note(12, 1);
   expect(known(checksums)).toEqual([12]);
 });
 
-it('takes over saved checksums only if they are whole and lead to the state of the snapshot', () => {
+it("saved log checksums are used only if they are intact and match the snapshot's checksum", () => {
   const saved = upTo(10).encode();
   const begun = (checksum: number, bytes: Buffer) => {
     const checksums = new LogChecksums(8);

@@ -23,13 +23,13 @@ async function outcomeOf(installSnapshot: () => Promise<void>): Promise<PaxosCor
   return reported;
 }
 
-test('the core hears of a state once the log says that it is on disk', async () => {
+test('the core is told of a fetched snapshot once the log has recorded it on disk', async () => {
   expect(await outcomeOf(async () => undefined)).toEqual([
     { kind: 'snapshotInstalled', slot: 0, configuration, barrier: null, restFrom: 2 },
   ]);
 });
 
-test('a node that stops meanwhile stops cleanly, and any other failure ends it', async () => {
+test("a closed log during a snapshot's installation is no error, but any other failure is thrown", async () => {
   expect(await outcomeOf(() => Promise.reject(new LogClosedError()))).toEqual([]);
   await expect(outcomeOf(() => Promise.reject(new Error('a bug')))).rejects.toThrow('a bug');
 });

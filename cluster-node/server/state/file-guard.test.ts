@@ -32,7 +32,7 @@ async function guarded() {
   return { dataDir, storage, guard, accept, acknowledged, takeNow, alarms };
 }
 
-test('small files are written again without a snapshot, and the log stays', async () => {
+test('lost small files are rewritten without a snapshot, and the log is kept', async () => {
   const { dataDir, storage, guard, accept, acknowledged, takeNow } = await guarded();
   await accept(1);
   for (const name of ['lock', 'synced']) rmSync(join(dataDir, name));
@@ -47,7 +47,7 @@ test('small files are written again without a snapshot, and the log stays', asyn
   await again.storage.close();
 });
 
-test('nothing is acknowledged from the write on that finds its segment missing', async () => {
+test('no write is acknowledged once a write has found its log segment missing', async () => {
   const { dataDir, storage, guard, accept, acknowledged, takeNow } = await guarded();
   for (const path of segmentPaths(dataDir)) rmSync(path);
   await accept(1);
@@ -78,7 +78,7 @@ test('a lost log is replaced by a snapshot and a new log, and only then are its 
   await again.storage.close();
 });
 
-test('an alarm says that the node does not vote, until its state is written again', async () => {
+test('a node that has lost its log raises an alarm that it does not vote, until it is rewritten', async () => {
   const { dataDir, storage, guard, accept, takeNow, alarms } = await guarded();
   for (const path of segmentPaths(dataDir)) rmSync(path);
   await accept(1);

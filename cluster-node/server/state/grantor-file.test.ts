@@ -24,7 +24,7 @@ async function granted(count: number) {
   return { node, grant, file, copy, loaded, path: join(dir, LEASE_GRANTORS_FILE) };
 }
 
-it('restores the count and the bytes of each grantor', async () => {
+it("the grantor file restores the number and size of each client's leases", async () => {
   const { node, copy, loaded } = await granted(2001);
   await put(node, 'kept', '', -1n);
   await put(node, 'detached', '', -1n);
@@ -34,14 +34,14 @@ it('restores the count and the bytes of each grantor', async () => {
   expect(await loaded(await copy())).toEqual(totals);
 });
 
-it('ignores a damaged line, and the file of another generation', async () => {
+it('a damaged line in the grantor file, and the file of another generation, are ignored', async () => {
   const { copy, loaded, path } = await granted(2001);
   expect(await loaded(await copy(), 'c-2')).toMatchObject([{ author: null }]);
   writeFileSync(path, readFileSync(path, 'utf8').replace('api', 'web'));
   expect(await loaded(await copy())).toMatchObject([{ author: null }, { author: 'api', count: 1 }]);
 });
 
-it('never takes the grantor of an earlier or later lease with the same id', async () => {
+it('a lease never gets the grantor of an earlier or later lease with the same ID', async () => {
   const { node, grant, file, copy, loaded } = await granted(1);
   const earlier = await copy();
   await node.propose({ kind: 'leaseRevoke', request: { ID: -1n } });

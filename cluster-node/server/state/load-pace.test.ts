@@ -39,7 +39,7 @@ function write({ megabytes = 250, putsPerSecond = 4500, valueBytes = 300, loadMs
   return seen;
 }
 
-test('beside many small puts, it writes less than a tenth of what the disk allows', () => {
+test("during many small puts, a snapshot is written at less than a tenth of the disk's speed", () => {
   expect(Math.max(...write({}).windows)).toBeLessThan(19);
 });
 
@@ -48,7 +48,7 @@ test.for([
   { putsPerSecond: 30_000, valueBytes: 40 },
   { putsPerSecond: 30_000, valueBytes: 300 },
   { putsPerSecond: 3000, valueBytes: 4096 },
-])('at $putsPerSecond puts of $valueBytes bytes, it ends within a minute, and before the next is due', (load) => {
+])('at $putsPerSecond puts of $valueBytes bytes, a snapshot ends in a minute, and before the next is due', (load) => {
   const { tookMs, due } = write(load);
   expect(tookMs).toBeLessThanOrEqual(61_000);
   expect(due).toBe(0);
@@ -61,13 +61,13 @@ test.for([
   { about: 'after a long burst', load: { loadMs: 20_000 }, withinMs: 32_500 },
   { about: 'under load, if the snapshot is urgent', load: { isUrgent: true }, withinMs: 12_000 },
   { about: 'under load, if the snapshot is small', load: { megabytes: 15 }, withinMs: 750 },
-])('$about, the nodes write at full speed one after the other', ({ load, withinMs }) => {
+])('$about, the nodes write their snapshots at full speed one after the other', ({ load, withinMs }) => {
   const { overlapMs, tookMs } = write(load);
   expect(overlapMs).toBe(0);
   expect(tookMs).toBeLessThan(withinMs);
 });
 
-test('what a snapshot wrote at full speed does not hold it back once a load begins', () => {
+test('bytes that a snapshot wrote at full speed do not count against its throttle once a load begins', () => {
   const machine = { appliedUpTo: 0, appliedBytes: 0 };
   const pace = { machine, totalBytes: 250e6, turnAfterMs: 0, isInTurn: true, isUrgent: () => false };
   const throttle = new SnapshotThrottle(pace, 0);

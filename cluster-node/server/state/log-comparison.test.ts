@@ -45,7 +45,7 @@ function connectedNode({ oddAt = null as number | null } = {}) {
   return { logs, hear, apply, sentDuring, askedDuring };
 }
 
-describe('a read slot of a leader that this node does not follow', () => {
+describe('a read index from a leader that this node does not follow', () => {
   const reply = { kind: 'readIndexReply', request: { origin: 1, boot: 1, sequence: 1 }, readSlot: 3 } as const;
   const servesUnder = ballotOf(2, 3);
 
@@ -68,7 +68,7 @@ describe('a read slot of a leader that this node does not follow', () => {
   });
 });
 
-describe('a peer that was not compared', () => {
+describe('a peer whose log has not been compared yet', () => {
   const accepted = { kind: 'accepted', durableUpTo: 9, receivedUpTo: 9 } as const;
   const request = { origin: 1, boot: 1, sequence: 1 };
   const answer = { kind: 'readAnswer', request, promised: ballotOf(1, 2), chosenUpTo: 9, knownUpTo: 9 } as const;
@@ -77,14 +77,14 @@ describe('a peer that was not compared', () => {
     ['a vote for an invitee', { ...accepted, ballot: ballotOf(1, 3) }],
     ["a follower's answer for a read", { ...answer, bounds: null }],
     ["a leader's answer for a read", { ...answer, bounds: { configId: 1, readSlot: 9, invitees: [] } }],
-  ] as const)('does not count with %s', ([, message]) => {
+  ] as const)('is ignored when it sends %s', ([, message]) => {
     const { logs, hear } = connectedNode();
     expect(logs.admits(2, message)).toBe(false);
     hear(2, 5);
     expect(logs.admits(2, message)).toBe(true);
   });
 
-  it('still counts at the leader', () => {
+  it('still has its votes counted by the leader', () => {
     expect(connectedNode().logs.admits(2, { ...accepted, ballot: ballotOf(1, 1) })).toBe(true);
   });
 });
@@ -170,7 +170,7 @@ describe('a silent peer', () => {
   });
 });
 
-describe('requests for a report', () => {
+describe('requests for a log checksum', () => {
   it('go to all peers at each heartbeat while the log is unconfirmed, and then only to those not compared', () => {
     const { logs, hear, askedDuring } = connectedNode();
     hear(2, 4);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { LogComparisonFiles } from './log-notes.ts';
 
-test('a divergence outlasts a restart, and leaves no file once it is over', async () => {
+test('a recorded log divergence survives a restart, and leaves no file once it is over', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'synod-log-notes-'));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const open = () => new LogComparisonFiles(dataDir, { warn: () => undefined });

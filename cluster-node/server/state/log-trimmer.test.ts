@@ -24,7 +24,7 @@ test.for([
   { wish: { fromSlot: 500, mostBytes: 20_000 * ENTRY_BYTES }, firstSlot: 80_000 },
   { wish: { fromSlot: 500, mostBytes: -1 }, firstSlot: 100_001 - FOR_PEERS },
   { wish: { fromSlot: 200_000, mostBytes: 2 ** 30 }, firstSlot: 100_001 - FOR_PEERS },
-])('the log begins at $firstSlot after the wish $wish', ({ wish, firstSlot }) => {
+])('the trimmed log begins at slot $firstSlot if the archiver asks to keep $wish', ({ wish, firstSlot }) => {
   const log = logOf();
   const trimmer = new LogTrimmer(log);
   trimmer.keep(wish);
@@ -32,7 +32,7 @@ test.for([
   expect(log.firstSlot).toBe(firstSlot);
 });
 
-test('what was sent, or no longer fits, goes without another snapshot, also after a restart', () => {
+test('log that is archived or over the limit is trimmed without a new snapshot, also after a restart', () => {
   const log = logOf(100_000);
   const trimmer = new LogTrimmer(log);
   const after = (fromSlot: number, mostBytes = 2 ** 30) => {

@@ -40,7 +40,7 @@ test('a node that catches up on a compaction frees memory faster before it raise
   expect(alarms).toEqual([]);
 });
 
-test('well below the quota, the start is not delayed and ticks stay short', async () => {
+test('well below the quota, freeing compacted memory neither delays the start nor prolongs ticks', async () => {
   const { machine, memory } = replayed({ quotaBytes: 64 * MIB });
   await reclaimMemoryAtStart(machine, memory, 0);
   expect(reclaimMemoryOnTick(machine, memory, 0, 4)).toBe(true);

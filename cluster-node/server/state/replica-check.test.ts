@@ -73,14 +73,14 @@ describe('a snapshot that differs from the majority’s, at any slot', () => {
     return node;
   };
 
-  it('is built again once the log is known to agree', () => {
+  it('is rebuilt once the log is known to agree', () => {
     const { hear, seen } = differing();
     expect(seen.rebuilds).toBe(0);
     hear(2, 26);
     expect(seen.rebuilds).toBe(1);
   });
 
-  it('is not built again on an agreement from before the last slots', () => {
+  it('is not rebuilt if the log is known to agree only before its last slots', () => {
     const { check, logs, hear, digest, seen } = nodeAt(25);
     hear(2, 25);
     check.onApplied(26, checksumAt(26));
@@ -98,7 +98,7 @@ describe('a snapshot that differs from the majority’s, at any slot', () => {
   });
 });
 
-it('compares a peer that is too far ahead once it has caught up, and serves only then', () => {
+it('a node compares its log with a peer far ahead once it has caught up, and serves only then', () => {
   for (const [checksum, standing] of [
     [checksumAt(7), 'agreed'],
     [1, 'inDoubt'],
@@ -112,7 +112,7 @@ it('compares a peer that is too far ahead once it has caught up, and serves only
   }
 });
 
-it('has a state from a peer’s snapshot confirmed, and takes the skipped slots for no difference', () => {
+it("a state from a peer's snapshot must be confirmed, and the skipped slots are no difference", () => {
   const { check, logs, hear } = nodeAt(5);
   hear(2, 9, { echo: { slot: 5, checksum: checksumAt(5) } });
   check.onInstalled(20, checksumAt(20));
@@ -121,7 +121,7 @@ it('has a state from a peer’s snapshot confirmed, and takes the skipped slots 
   expect(logs.standing).toBe('agreed');
 });
 
-it('takes no entries from a peer that was silent until it is compared again, unless it stood still itself', () => {
+it('entries of a peer that was silent are refused until it is compared again, unless this node stalled', () => {
   const { logs, hear } = nodeAt(5);
   const entries = { kind: 'catchUpEntries', fromSlot: 6, entries: [], decidedUpTo: 9, snapshotSlot: 0 } as const;
   expect(logs.admits(2, entries)).toBe(false);
@@ -135,7 +135,7 @@ it('takes no entries from a peer that was silent until it is compared again, unl
   expect(logs.admits(2, entries)).toBe(false);
 });
 
-it('counts no learner for a majority', () => {
+it('a learner does not count towards the majority in a log comparison', () => {
   const { logs, hear } = nodeAt(5, { configuration: configurationOf(3, 1) });
   hear(2, 5, { checksum: 1 });
   hear(4, 5);
@@ -144,7 +144,7 @@ it('counts no learner for a majority', () => {
   expect(logs.standing).toBe('agreed');
 });
 
-it('serves with only one of four peers in reach, if that one is confirmed under its leader', () => {
+it('a node that reaches one of four peers serves if that peer is confirmed under the same leader', () => {
   const { logs, hear } = nodeAt(5, { configuration: configurationOf(5) });
   logs.follow(2050);
   hear(2, 5, { servesUnder: 1026 });
@@ -153,7 +153,7 @@ it('serves with only one of four peers in reach, if that one is confirmed under 
   expect(logs.standing).toBe('agreed');
 });
 
-it('stays odd until a majority agrees at the slot where it differed', () => {
+it('a diverged node keeps its alarm until a majority agrees at the slot where its log differed', () => {
   const { hear, seen, alarms } = nodeAt(9, { oddAt: 8 });
   hear(2, 7);
   expect(alarms()).toEqual(['logDiffers']);
@@ -161,7 +161,7 @@ it('stays odd until a majority agrees at the slot where it differed', () => {
   expect([alarms(), seen.oddAt]).toEqual([[], null]);
 });
 
-it('notes a member whose log differs, also across a restart, until it agrees at that slot', () => {
+it('a member whose log differs is remembered, also across a restart, until it agrees at that slot', () => {
   const first = nodeAt(9);
   first.hear(2, 8, { checksum: 1 });
   expect([...first.seen.differing]).toEqual([[2, 8]]);
@@ -173,7 +173,7 @@ it('notes a member whose log differs, also across a restart, until it agrees at 
   expect([...seen.differing]).toEqual([]);
 });
 
-it('takes requests and empty proposals from a peer that is not compared yet, but no values', () => {
+it('requests and empty accepts from a peer that is not compared yet are admitted, but no values', () => {
   const { logs } = nodeAt(5);
   const entry = { slot: 6, ballot: 1026, value: new Uint8Array(0), digest: 0 };
   const accept = { kind: 'accept', ballot: 1026, decidedUpTo: 5 } as const;
@@ -181,7 +181,7 @@ it('takes requests and empty proposals from a peer that is not compared yet, but
   expect(messages.map((message) => logs.admits(2, message))).toEqual([true, true, false]);
 });
 
-it('tells a peer that has connected the digest of its snapshot once, and only after their logs are compared', () => {
+it('a newly connected peer gets the snapshot digest once, and only after the logs are compared', () => {
   const { check, hear, seen } = nodeAt(5);
   check.onSnapshot({ slot: 5, sha256: 'aa' });
   seen.digests.length = 0;
@@ -192,7 +192,7 @@ it('tells a peer that has connected the digest of its snapshot once, and only af
   expect(seen.digests).toEqual([{ kind: 'stateDigest', slot: 5, digest: 'aa' }]);
 });
 
-it('notes a member that contradicts it only once the doubt has lasted, and none that merely says it is odd', () => {
+it('a contradicting member is recorded as differing only after 3 s, and not for calling itself diverged', () => {
   const { logs, hear, seen } = nodeAt(5);
   logs.onContradicted(2, 6);
   hear(3, 5, { isOdd: true });

@@ -10,11 +10,11 @@ test.for([
   { about: 'large entries that made most of the state', fromSlot: 197_000, logBytes: 30 * MIB, isOffered: true },
   { about: 'a short absence', fromSlot: 180_000, logBytes: 8 * MIB, isOffered: false },
   { about: 'slots after the snapshot', fromSlot: 200_001, logBytes: 100 * MIB, isOffered: false },
-])('for $about, the snapshot is offered: $isOffered', ({ fromSlot, logBytes, isOffered }) => {
+])('a member that lacks entries ($about) is offered a snapshot: $isOffered', ({ fromSlot, logBytes, isOffered }) => {
   expect(new SnapshotOfferPolicy().offers({ to: 2, fromSlot, snapshot, logBytes })).toBe(isOffered);
 });
 
-test('a member that asks again gets the log, until it has passed the snapshot', () => {
+test('a member that asks again after a snapshot offer gets the log, until it has passed the snapshot', () => {
   const offers = new SnapshotOfferPolicy();
   const ask = (to: number, fromSlot: number, slot: number) =>
     offers.offers({ to, fromSlot, snapshot: { ...snapshot, slot }, logBytes: 0 });

@@ -55,7 +55,7 @@ async function openSnapshots(deps: Partial<SnapshotManagerDeps> = {}) {
   return { snapshots, audit, done, dataDir, store, alarms };
 }
 
-test('the newest snapshot that falls due during another is written next, and an extra one trims nothing', async () => {
+test('the newest snapshot that falls due during another is written next, and an extra one trims no log', async () => {
   const { snapshots, audit, done, dataDir } = await openSnapshots();
   const machine = new KeyValueMachine(rule);
   const takeAt = (slot: number) =>
@@ -105,7 +105,7 @@ test('the newest snapshot that falls due during another is written next, and an 
   expect([snapshots.shared?.slot, snapshots.isAtRest]).toEqual([5200, true]);
 });
 
-test('a third transfer is refused while two are in progress', async () => {
+test('a third snapshot transfer is refused while two are in progress', async () => {
   const { snapshots } = await openSnapshots();
   const sockets = [new Socket(), new Socket(), new Socket()];
   onTestFinished(() => sockets.forEach((socket) => socket.destroy()));

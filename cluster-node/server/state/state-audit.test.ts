@@ -4,13 +4,13 @@ import { describeStateAuditFinding, StateAudit, type StateDigest } from './state
 const MEMBERS = [1, 2, 3];
 const at = (slot: number, digest: string): StateDigest => ({ slot, digest });
 
-describe('the comparison of states', () => {
+describe('the comparison of state digests', () => {
   it('finds nothing while members agree', () => {
     const audit = new StateAudit(1);
     expect(MEMBERS.flatMap((member) => audit.note(member, at(1024, 'aa'), MEMBERS))).toEqual([]);
   });
 
-  it('finds that this node is the odd one, once', () => {
+  it('reports once that this node differs from the majority', () => {
     const audit = new StateAudit(1);
     audit.note(1, at(1024, 'bb'), MEMBERS);
     expect(audit.note(2, at(1024, 'aa'), MEMBERS)).toEqual([]);
@@ -19,7 +19,7 @@ describe('the comparison of states', () => {
     expect(audit.note(3, at(1024, 'aa'), MEMBERS)).toEqual([]);
   });
 
-  it('finds that another one is odd, whoever speaks first', () => {
+  it('reports that a peer differs from the majority, in whatever order the digests arrive', () => {
     const audit = new StateAudit(1);
     audit.note(3, at(1024, 'cc'), MEMBERS);
     audit.note(2, at(1024, 'aa'), MEMBERS);
@@ -27,7 +27,7 @@ describe('the comparison of states', () => {
     expect(audit.note(1, at(1024, 'aa'), MEMBERS)).toEqual([finding]);
   });
 
-  it('goes on whatever slots a member claims to have reached', () => {
+  it('keeps working when a member claims implausibly high slots', () => {
     const audit = new StateAudit(1);
     audit.note(1, at(1024, 'aa'), MEMBERS);
     for (let claim = 1; claim <= 200; claim++) audit.note(3, at(1e12 + 1024 * claim, 'cc'), MEMBERS);
@@ -40,7 +40,7 @@ describe('the comparison of states', () => {
     }
   });
 
-  it('calls nobody odd without a majority of all members', () => {
+  it('blames no member without a majority of all members', () => {
     const two = new StateAudit(1);
     two.note(1, at(1024, 'aa'), [1, 2]);
     expect(two.note(2, at(1024, 'bb'), [1, 2])).toEqual([{ kind: 'split', of: { slot: 1024 } }]);
@@ -68,7 +68,7 @@ describe('the comparison of states', () => {
     ]);
   });
 
-  it('keeps slots apart, and knows how far contents agreed', () => {
+  it('compares only digests of the same slot, and tracks the highest slot that agreed', () => {
     const audit = new StateAudit(1);
     audit.note(1, at(2048, 'aa'), MEMBERS);
     expect(audit.note(3, at(1024, 'cc'), MEMBERS)).toEqual([]);
@@ -78,7 +78,7 @@ describe('the comparison of states', () => {
     expect(audit.newest()).toEqual(at(2048, 'aa'));
   });
 
-  it('says when an odd member, or a split, is over', () => {
+  it('reports when a differing member agrees again, and when a split is over', () => {
     const audit = new StateAudit(1);
     for (const [member, digest] of [
       [1, 'aa'],
@@ -101,7 +101,7 @@ describe('the comparison of states', () => {
     expect(audit.note(2, at(4096, 'ee'), MEMBERS)).toEqual([{ kind: 'splitIsOver', of: { slot: 4096 } }]);
   });
 
-  it('calls a content disputed as soon as two members tell of different ones', () => {
+  it('marks a slot as disputed as soon as two members report different digests', () => {
     const audit = new StateAudit(1);
     audit.note(1, at(2048, 'aa'), MEMBERS);
     expect(audit.isDisputed(2048)).toBe(false);

@@ -33,13 +33,13 @@ function keeperAt(slot: number, deps: Partial<StateManagerDeps> = {}, machine = 
   });
 }
 
-test('a node that goes on is not too far behind any more', () => {
+test('applying an entry clears the alarm that the node is too far behind', () => {
   alarms.raise({ kind: 'fetchFailed', text: 'this node is too far behind' });
   keeperAt(1).apply(2, new Uint8Array(0));
   expect(alarms.list()).toEqual([]);
 });
 
-test('two states of peers that a slow disk let through together take over one after the other', () => {
+test('two fetched snapshots that become durable together are installed one after the other', () => {
   const keeper = keeperAt(1);
   keeper.prepare({ machine: machineAt(3), configuration });
   keeper.prepare({ machine: machineAt(5), configuration });
@@ -56,7 +56,7 @@ test.for([
   { slot: 2, isTaken: false },
   { slot: 131_072, isTaken: true },
   { slot: 1_048_576, isTaken: true },
-])('the snapshot of slot $slot is taken: $isTaken', ({ slot, isTaken }) => {
+])('a snapshot is taken at slot $slot: $isTaken', ({ slot, isTaken }) => {
   let taken = 0;
   keeperAt(slot - 1, { snapshots: { take: () => taken++, renew: nothing } }).apply(slot, new Uint8Array(0));
   expect(taken).toBe(Number(isTaken));

@@ -33,19 +33,19 @@ function write(tookMs: number, restTicks = 0): void {
  */
 const SLOW_MS = 25;
 
-test('one write that is held up on an idle node is forgotten before it costs the leader its place', () => {
+test('one slow write on an idle node is forgotten before it can cost the node its leadership', () => {
   write(300);
   expect(reported.syncMs).toBeGreaterThan(100);
   for (let rest = 0; rest < 60; rest++) tick();
   expect(reported.syncMs).toBeLessThan(SLOW_MS);
 });
 
-test('a disk that hangs is told of as long as it does', () => {
+test('a hanging disk is reported as slow for as long as it hangs', () => {
   for (let pendingMs = 0; pendingMs < 5000; pendingMs += TICK_MS) tick(pendingMs);
   expect(reported.syncMs).toBeGreaterThan(2500);
 });
 
-test('a disk that stalls now and then while many write is slow all the time', () => {
+test('a busy disk that stalls now and then is reported as slow all the time', () => {
   write(900);
   for (let round = 0; round < 20; round++) {
     for (let quick = 0; quick < 9; quick++) {
@@ -56,7 +56,7 @@ test('a disk that stalls now and then while many write is slow all the time', ()
   }
 });
 
-test('a disk that is slow for the few who write is slow after some ten writes, and no more when it is quick again', () => {
+test('a slow disk with few writes is reported after about ten writes, and no longer once it is fast', () => {
   for (let time = 0; time < 4; time++) write(100, 100);
   expect(reported.syncMs).toBeLessThan(SLOW_MS);
   for (let time = 0; time < 12; time++) write(100, 100);

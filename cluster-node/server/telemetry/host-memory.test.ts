@@ -15,11 +15,11 @@ function inGibibytes(files: Record<string, string>): number[] {
   return [machineBytes / GIB, takenBytes / GIB];
 }
 
-test('counts what other processes use, but neither this one nor the page cache', () => {
+test("the host's used memory counts other processes, but neither this process nor the page cache", () => {
   expect(inGibibytes({})).toEqual([16, 3]);
 });
 
-test.for(['memory.max', 'memory.high'])('finds %s of a parent group', (file) => {
+test.for(['memory.max', 'memory.high'])('the memory limit is taken from %s of a parent cgroup', (file) => {
   const files = {
     '/proc/self/cgroup': '0::/user.slice/node.service\n',
     '/sys/fs/cgroup/user.slice/node.service/memory.max': 'max\n',
@@ -29,7 +29,7 @@ test.for(['memory.max', 'memory.high'])('finds %s of a parent group', (file) => 
   expect(inGibibytes(files)).toEqual([4, 1.5]);
 });
 
-test('finds the limit of a version 1 container, which sees its own group as the root', () => {
+test('the memory limit is found in a cgroup v1 container, which sees its own group as the root', () => {
   const files = {
     '/proc/self/cgroup': '5:devices:/docker/3b81\n4:memory:/docker/3b81\n0::/\n',
     '/sys/fs/cgroup/memory/memory.limit_in_bytes': `${2 * GIB}\n`,
@@ -38,6 +38,6 @@ test('finds the limit of a version 1 container, which sees its own group as the 
   expect(inGibibytes(files)).toEqual([2, 0]);
 });
 
-test('assumes the whole machine when nothing can be read', () => {
+test('the memory limit is the whole machine when no cgroup file can be read', () => {
   expect(readHostMemory(() => '')).toEqual({ machineBytes: totalmem(), takenBytes: 0, cgroupRatio: 0 });
 });

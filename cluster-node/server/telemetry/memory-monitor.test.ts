@@ -15,7 +15,7 @@ function watching(quotaBytes?: number) {
   return { watch, limits, told, isShortAt };
 }
 
-test('memory is short before the heap is full, and enough only when there is room again', () => {
+test('puts are refused before the heap is full, and accepted again only well below the limit', () => {
   const { watch, told } = watching();
   for (const keys of [500_000, 690_000, 710_000, 690_000, 640_000, 690_000])
     watch.poll({ keys, versions: 800_000, heapBytes: keys * 100, totalBytes: keys * 200 }, 0);
@@ -29,7 +29,7 @@ test('memory is short before the heap is full, and enough only when there is roo
   expect(watch.quotaBytes).toBe(140_000_000);
 });
 
-test.for([undefined, 4096 * MIB])('the machine limits the store, with a quota of %s', (quotaBytes) => {
+test.for([undefined, 4096 * MIB])("the machine's memory limits the store, with a quota of %s", (quotaBytes) => {
   expect([690, 710].map(watching(quotaBytes).isShortAt)).toEqual([false, true]);
 });
 
@@ -39,7 +39,7 @@ test("the operator's quota limits the store", () => {
   expect(told[0]?.[1]).toContain('quota is 100 MiB');
 });
 
-test('the figures are told again while memory stays short', () => {
+test('the memory alarm is updated with current figures while memory stays short', () => {
   const { watch, told } = watching(MIB);
   for (const [nowMs, keys] of [
     [0, 9],
@@ -50,7 +50,7 @@ test('the figures are told again while memory stays short', () => {
   expect(told.map(([, text]) => /of (\d) keys/.exec(text)?.[1])).toEqual(['9', '7']);
 });
 
-test('other processes lower the quota, but never stop a small store', () => {
+test('other processes lower the quota, but never make a small store refuse puts', () => {
   const { isShortAt, limits, told } = watching();
   expect(isShortAt(400)).toBe(false);
   limits.takenBytes = 500 * MIB;

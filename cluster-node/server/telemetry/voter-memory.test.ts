@@ -23,14 +23,14 @@ test.for<[string, Record<number, number>, number, [string, number] | null]>([
   ['a voter that the database has filled', { 2: 500, 3: 200 }, 210, ['node-3', 200]],
   ['no single voter whose memory another program has taken', { 2: 500, 3: 60 }, 210, ['node-2', 500]],
   ['but a majority of such voters', { 2: 70, 3: 60 }, 210, ['node-3', 60]],
-])('the limit is set by %s', ([, spare, heldBytes, limit]) => {
+])("the cluster's memory limit is set by %s", ([, spare, heldBytes, limit]) => {
   const { memory } = setUp();
   for (const [member, bytes] of Object.entries(spare)) memory.hear(Number(member), room(bytes));
   memory.exchange(room(900), heldBytes, 0);
   expect(memory.limit && [memory.limit.name, memory.limit.bytes]).toEqual(limit);
 });
 
-test('a voter that is away still sets the limit, with its full size', () => {
+test('a disconnected voter still sets the memory limit, with its full capacity', () => {
   const { memory, connected } = setUp();
   memory.hear(3, { ...room(100), capacityBytes: 200 });
   connected.delete(3);
@@ -38,7 +38,7 @@ test('a voter that is away still sets the limit, with its full size', () => {
   expect(memory.limit?.bytes).toBe(200);
 });
 
-test('a report is sent after a change, a new connection or five seconds', () => {
+test('a memory report is sent after a change, on a new connection, or after five seconds', () => {
   const { memory, sent, connected } = setUp();
   const sentAt = (nowMs: number, spareBytes: number) => {
     memory.exchange(room(spareBytes), 0, nowMs);

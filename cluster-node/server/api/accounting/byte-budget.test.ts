@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { BudgetWithReserve, ByteBudget } from './byte-budget.ts';
 
-test('a holder gets its reserve although others have used up the shared budget', () => {
+test('an account gets its reserved bytes although others have used up the shared budget', () => {
   const shared = new ByteBudget(100);
   const budget = new BudgetWithReserve(20, shared);
   shared.take(100);

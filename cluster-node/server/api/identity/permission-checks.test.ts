@@ -72,7 +72,7 @@ test.for([
   [{ standby: 7, attempt: AFTER_PROMOTION }, false, ['root', CONSOLE_USER]],
   [{ standby: 7, attempt: AFTER_PROMOTION }, true, [CONSOLE_USER]],
   [DETACHED_FREEZE, false, [CONSOLE_USER]],
-] as const)('the freeze %o (thawing: %s) is changed only by %o', ([freeze, thaws, names]) => {
+] as const)('the freeze %o (thawing: %s) may be changed only by %o', ([freeze, thaws, names]) => {
   const { callerOf } = clusterThatIs('frozen');
   expect(NAMES.filter((name) => callerOf(name).mayChangeFreeze(freeze, { thaws }))).toEqual(names);
 });

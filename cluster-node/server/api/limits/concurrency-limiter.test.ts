@@ -51,7 +51,7 @@ test.each([
   ['another application', () => client('noisy')],
   ['another address with its name', () => client('quiet', '10.0.0.2')],
   ['an application at a thousand addresses', (at: number) => client('noisy', String(at))],
-])('a quiet client passes a backlog of 100 ms from %s, and the server stays busy', (_, noisy) => {
+])('a quiet client overtakes a backlog of 100 ms from %s, and the server stays busy', (_, noisy) => {
   const { served, slowestMs } = simulate([...many(1000, noisy), quiet]);
   expect(slowestMs(quiet)).toBeGreaterThan(0);
   expect(slowestMs(quiet)).toBeLessThan(12);
@@ -63,7 +63,7 @@ test('two heavy clients get equal shares, however many requests they send at onc
   expect(served.filter(({ who }) => who === quiet).length / served.length).toBeCloseTo(0.5, 1);
 });
 
-test('light clients that fill the lane do not starve those in the queue', () => {
+test('light clients that use all concurrency slots do not starve those in the queue', () => {
   const callers = many(40, (at) => client('fleet', String(at)));
   const { served } = simulate(callers, { perMs: 1 });
   expect(new Set(served.map(({ who }) => who)).size).toBe(callers.length);
@@ -90,7 +90,7 @@ test("a burst of short requests does not wait for another client's long ones", (
   expect(started).toEqual({ long: 8, short: 20 });
 });
 
-test('does not mistake a slow link for overload', () => {
+test('the concurrency limiter does not mistake a slow link for overload', () => {
   expect(
     simulate(
       many(300, () => quiet),
@@ -99,7 +99,7 @@ test('does not mistake a slow link for overload', () => {
   ).toBe(20);
 });
 
-test('a client that is alone is limited only by the reserve', () => {
+test('a client without competition is limited only by the maximum concurrency', () => {
   expect(
     simulate(
       many(5000, () => quiet),

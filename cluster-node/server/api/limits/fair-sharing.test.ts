@@ -96,12 +96,12 @@ test.for([false, true])(
   },
 );
 
-test('the limit on writes of 4 kB does not grow with their backlog', async () => {
+test('the concurrency limit for writes of 4 kB does not grow with their backlog', async () => {
   const { longestBacklog } = await flood({ request: new Uint8Array(4096), perSync: 16, isContended: true });
   expect(longestBacklog).toBe(32);
 });
 
-test('writes that are rejected at once do not raise the limit', async () => {
+test('writes that are rejected at once do not raise the concurrency limit', async () => {
   const { running, send, put } = node();
   put('quiet', 1);
   put('shop', 200);
@@ -121,7 +121,7 @@ test('writes that time out do not make room for more while they are in the backl
   expect((await flood({ timeoutMs: 100 })).longestBacklog).toBeLessThanOrEqual(6);
 });
 
-test('rejected writes do not widen the window', async () => {
+test('rejected writes do not widen the window for large writes', async () => {
   const { running, send, putLarge } = node();
   for (let sent = 0; sent < 100; sent++) await expect(send('shop', REJECTED, 7000)).rejects.toThrow('no leader');
   await vi.advanceTimersByTimeAsync(100);
@@ -137,7 +137,7 @@ test('queued writes time out while the window stays full', async () => {
   expect(sharing.queuedRequests).toBe(2);
 });
 
-test('without a leader, only writes that wait for one stay behind a full window', async () => {
+test('without a leader, a queued write fails at once unless its client wants to wait for a leader', async () => {
   const { sharing, status, running, outcomes, putLarge, reportAfter } = node();
   putLarge('shop');
   putLarge('shop', 2000);
@@ -195,7 +195,7 @@ test.for([
   },
 );
 
-test('only repeated renewals are delayed, and only while clients compete', () => {
+test('only repeated renewals of one lease are delayed, and only while clients compete', () => {
   const { sharing, put } = node();
   const paces = (name: string, leases: bigint[]) => [
     ...new Set(leases.map((lease) => sharing.paceRenewal(countedOf(name), lease, performance.now()))),
@@ -217,7 +217,7 @@ test('only repeated renewals are delayed, and only while clients compete', () =>
   expect(paces('shop', [0n])).toEqual(['immediate']);
 });
 
-test("a lone client's seats are divided among the nodes at which it still writes", async () => {
+test("a lone client's concurrency limit is divided among the nodes at which it still writes", async () => {
   const { sharing, running, put } = node();
   for (const peer of [2, 3, 4]) sharing.onPeerReport(peer, { active: ['shop'], isWriting: peer < 4, inUse: [] });
   put('shop', 3100);

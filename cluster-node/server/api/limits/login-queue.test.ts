@@ -43,7 +43,7 @@ function node() {
   return { login, flood, rightLoginMs, checked, pending: () => pending };
 }
 
-it.each(['app', 'worker'])('lets %s in at once beside 16 workers with an old password at its address', async (name) => {
+it.each(['app', 'worker'])('%s logs in at once beside 16 workers with an old password at its address', async (name) => {
   const { flood, rightLoginMs, checked } = node();
   start(16, () => flood(BALANCER, () => 'worker', 'old'));
   await vi.advanceTimersByTimeAsync(20_000);
@@ -54,7 +54,7 @@ it.each(['app', 'worker'])('lets %s in at once beside 16 workers with an old pas
 it.each([
   ['one user', () => 'worker'],
   ['invented users', () => `invented ${Math.random()}`],
-])('lets another user in at once beside 1,000 guessers of %s at its address', async (_, name) => {
+])('another user logs in at once beside 1,000 guessers of %s at its address', async (_, name) => {
   const { flood, rightLoginMs, pending } = node();
   start(1000, () => flood(BALANCER, name));
   await vi.advanceTimersByTimeAsync(3000);
@@ -62,7 +62,7 @@ it.each([
   expect(await rightLoginMs(BALANCER, 'app')).toBeLessThanOrEqual(2 * HASH_MS);
 });
 
-it.each([200, 15_000])('lets right passwords in at once, %i ms into guesses from 100 addresses', async (afterMs) => {
+it.each([200, 15_000])('correct passwords log in at once, %i ms into guesses from 100 addresses', async (afterMs) => {
   const { flood, rightLoginMs } = node();
   start(500, (at) => flood(`10.0.1.${at % 100}`, () => 'worker'));
   await vi.advanceTimersByTimeAsync(afterMs);
@@ -70,7 +70,7 @@ it.each([200, 15_000])('lets right passwords in at once, %i ms into guesses from
   expect(await rightLoginMs('10.0.2.1', 'worker')).toBeLessThanOrEqual(2 * HASH_MS);
 });
 
-it('lets a user who has mistyped in at once, while guesses at another user begin from 100 addresses', async () => {
+it('a user who has mistyped logs in at once while 100 addresses begin to guess at another user', async () => {
   const { flood, login, rightLoginMs } = node();
   void login(BALANCER, 'app', 'mistyped');
   start(100, (at) => flood(`10.0.1.${at}`, () => 'worker'));
@@ -78,7 +78,7 @@ it('lets a user who has mistyped in at once, while guesses at another user begin
   expect(await rightLoginMs(BALANCER, 'app')).toBeLessThanOrEqual(2 * HASH_MS);
 });
 
-it('drops invented names before a user who has mistyped, even if none of them has been checked yet', async () => {
+it('a full login queue drops invented names, even unchecked, before a user who has mistyped', async () => {
   const { login, rightLoginMs } = node();
   void login(BALANCER, 'app', 'mistyped');
   await vi.advanceTimersByTimeAsync(HASH_MS);
@@ -87,7 +87,7 @@ it('drops invented names before a user who has mistyped, even if none of them ha
   expect(await rightLoginMs(BALANCER, 'app')).toBeLessThanOrEqual(2 * HASH_MS);
 });
 
-it('gives an address one guess per second at a user, also beside 20,000 invented names', async () => {
+it('an address gets one password guess per second for a user, also beside 20,000 invented names', async () => {
   const { flood, login, checked } = node();
   start(20, () => flood(BALANCER, () => 'worker'));
   for (let round = 0; round < 200; round++) {
@@ -98,7 +98,7 @@ it('gives an address one guess per second at a user, also beside 20,000 invented
   expect(checked.length).toBeLessThanOrEqual(62);
 });
 
-it('gives an address four guesses per second at all users, and still lets another user in', async () => {
+it('an address gets four password guesses per second in total, and another user still logs in', async () => {
   const { flood, rightLoginMs, checked } = node();
   start(50, (at) => flood(BALANCER, () => `user ${at}`));
   await vi.advanceTimersByTimeAsync(20_000);
@@ -106,21 +106,21 @@ it('gives an address four guesses per second at all users, and still lets anothe
   expect(await rightLoginMs(BALANCER, 'app')).toBeLessThan(500);
 });
 
-it('checks one guess at a time, from however many addresses', async () => {
+it('the login queue checks one guess at a time, from however many addresses', async () => {
   const { flood, checked } = node();
   start(300, (at) => flood(`address ${at}`, () => 'worker'));
   await vi.advanceTimersByTimeAsync(8000);
   expect(checked.length).toBeLessThanOrEqual(8000 / HASH_MS + 1);
 });
 
-it('makes the right password of a slowed pair wait too, because a quick answer would give it away', async () => {
+it('a throttled user and address wait even with the right password, so that timing reveals nothing', async () => {
   const { flood, rightLoginMs } = node();
   start(20, () => flood(BALANCER, () => 'worker'));
   await vi.advanceTimersByTimeAsync(3000);
   expect(await rightLoginMs(BALANCER, 'worker')).toBe(Infinity);
 });
 
-it('drops the logins whose callers have gone, and charges the one that was being checked', async () => {
+it('the login queue drops logins whose callers have gone, but counts the one being checked', async () => {
   const { login, checked, pending } = node();
   let isGone = false;
   const outcomes = Promise.all(times(100, (at) => login(`10.0.1.${at}`, 'worker', `guess ${at}`, () => isGone)));
@@ -130,7 +130,7 @@ it('drops the logins whose callers have gone, and charges the one that was being
   expect(await outcomes).toEqual<LoginOutcome[]>(['wrong', ...times(99, () => 'unchecked' as const)]);
 });
 
-it('refuses none of 1,000 right logins that arrive together', async () => {
+it('the login queue refuses none of 1,000 correct logins that arrive together', async () => {
   const { login } = node();
   const outcomes = Promise.all(times(1000, () => login(BALANCER, 'app', RIGHT)));
   await vi.advanceTimersByTimeAsync(1000 * HASH_MS);

@@ -51,7 +51,7 @@ function limitedTo(rate: number, backend: object = {}) {
   return { gate, limits, order, meter, served, errors, timeouts, put, flood };
 }
 
-test("requests wait in order, beyond the node's own timeout, and their delay is not the cluster's latency", async () => {
+test("rate-limited requests wait in order, beyond the node's timeout, and do not count as latency", async () => {
   const { flood, served, errors, timeouts, meter, limits } = limitedTo(10);
   flood(120);
   await pass(5050);
@@ -63,7 +63,7 @@ test("requests wait in order, beyond the node's own timeout, and their delay is 
   expect(limits.report()).toMatchObject([{ delayed: 110, failed: 0 }]);
 });
 
-test('a request is refused just before its deadline, and the limit reports that for a while', async () => {
+test('a rate-limited request is refused just before its deadline, and the limit reports that for a while', async () => {
   const { flood, served, errors, timeouts, limits } = limitedTo(1);
   flood(10, { clientTimeoutMs: 5000 });
   await pass(4700);
@@ -100,7 +100,7 @@ test.for([
   expect(errors.length).toBeGreaterThanOrEqual(1000 - 10 - 160);
 });
 
-test('new requests do not overtake one that waits', async () => {
+test('new requests do not overtake one that waits for the rate limit', async () => {
   const { flood, put, served } = limitedTo(100);
   flood(101);
   await pass(15);

@@ -8,12 +8,12 @@ function afterRequests(count: number) {
   return { clock, throttle };
 }
 
-it('delays nothing while an address is within its burst', () => {
+it('the throttle delays nothing while an address is within its burst', () => {
   const { throttle } = afterRequests(10);
   expect(Array.from({ length: 1000 }, () => throttle.queue('10.0.0.7')).filter(Boolean)).toEqual([]);
 });
 
-it('queues the requests of an address beyond its burst for at most 5 s, and spares other addresses', () => {
+it('the throttle delays an address beyond its burst by at most 5 s, and does not delay other addresses', () => {
   const { throttle } = afterRequests(11);
   const waits = Array.from({ length: 12 }, () => throttle.queue('10.0.0.7'));
   expect([waits.slice(0, 3), waits.slice(-2)]).toEqual([
@@ -23,7 +23,7 @@ it('queues the requests of an address beyond its burst for at most 5 s, and spar
   expect(throttle.queue('10.0.0.8')).toBe(0);
 });
 
-it('forgives a flood ten seconds after its end', () => {
+it('the throttle stops delaying an address ten seconds after its flood has ended', () => {
   const { clock, throttle } = afterRequests(100_000);
   clock.nowMs = 10_000;
   expect(throttle.queue('10.0.0.7')).toBe(0);

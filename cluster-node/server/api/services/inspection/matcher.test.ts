@@ -10,10 +10,10 @@ it.for([
   ['Key.', 'a/kEY.', true],
   ['Key.', 'keys', false],
   ['КЛЮЧ', 'клюв', false],
-] as const)('looks for %s in %s: %s', ([text, within, isFound]) => {
+] as const)('a search for %s in %s, ignoring case, matches: %s', ([text, within, isFound]) => {
   expect(substringMatcher(asBytes(text))(asBytes(within))).toBe(isFound);
 });
 
-it('takes bytes that are not UTF-8 as they are', () => {
+it('a search compares bytes that are not UTF-8 exactly', () => {
   expect(['a\xc9\n', 'a\xe9\n', asBytes('a\ufffd\n')].map(substringMatcher('A\xc9\n'))).toEqual([true, false, false]);
 });

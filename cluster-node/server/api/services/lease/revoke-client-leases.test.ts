@@ -33,7 +33,7 @@ async function previewed() {
   };
 }
 
-test("revokes the client's leases that the preview has shown, and no others", async () => {
+test("revoking a client's leases ends those that the preview has shown, and no others", async () => {
   const { node, revoke, left } = await previewed();
   await node.write(grant(4n));
   const counts = { isOutdated: false, spared: 0, remaining: 1, unattributed: 0 };
@@ -43,14 +43,14 @@ test("revokes the client's leases that the preview has shown, and no others", as
   expect(left()).toEqual([3n, 4n]);
 });
 
-test('spares a lease that has gained a key since the preview', async () => {
+test("revoking a client's leases spares a lease that has gained a key since the preview", async () => {
   const { node, revoke, left } = await previewed();
   await node.write(put('new', '', 2n));
   expect(await revoke()).toMatchObject({ revoked: 1, spared: 1 });
   expect(left()).toEqual([2n, 3n]);
 });
 
-test('revokes a lease whose new key has been deleted again', async () => {
+test("revoking a client's leases ends a lease whose new key has been deleted again", async () => {
   const { node, revoke } = await previewed();
   for (const lease of [2n, 0n]) await node.write(put('new', '', lease));
   expect(await revoke()).toMatchObject({ revoked: 2, spared: 0 });
@@ -60,7 +60,7 @@ test.for<[string, KvOperation[], bigint[]]>([
   ['gains a key', [put('new', '', 2n)], [2n, 3n]],
   ['is granted anew', [{ kind: 'leaseRevoke', request: { ID: 2n } }, grant(2n)], [2n, 3n]],
   ['is renewed', [{ kind: 'leaseRenew', request: [2n] }], [3n]],
-])('rechecks a lease that %s in an undecided slot before the revocation', async ([, writes, expected]) => {
+])("revoking a client's leases rechecks a lease that %s in an undecided slot", async ([, writes, expected]) => {
   const { node, revoke, left } = await previewed();
   node.holdDisk();
   for (const write of writes) void node.write(write);
@@ -74,20 +74,20 @@ test.for<[string, KvOperation[], bigint[]]>([
 test.for<[string, Partial<RevokeClientLeasesRequest>]>([
   ['of another generation', { generation: 2 }],
   ['that showed fewer leases', { total: 1 }],
-])('revokes nothing after a preview %s', async ([, changed]) => {
+])('no lease is revoked after a preview %s', async ([, changed]) => {
   const { revoke, left } = await previewed();
   expect(await revoke(changed)).toMatchObject({ revoked: 0, isOutdated: true, isComplete: true });
   expect(left()).toEqual([1n, 2n, 3n]);
 });
 
-test('revokes nothing for a client that has gone', async () => {
+test('no lease is revoked for a caller that has gone', async () => {
   const { node, revoke, left } = await previewed();
   await expect(revoke({}, callOf(undefined, 'cancelled'))).rejects.toThrow('timed out');
   await node.write(put('other'));
   expect(left()).toEqual([1n, 2n, 3n]);
 });
 
-test('only a confirmed leader revokes, and it reports an error of the state machine', async () => {
+test("only a confirmed leader revokes a client's leases, and it reports a state machine error", async () => {
   const { node, revoke, left } = await previewed();
   vi.spyOn(node.port, 'readBarrier').mockRejectedValueOnce(new NodeUnavailableError('noLeader', false));
   await expect(revoke()).rejects.toThrow(etcdErrors.noLeader.message);

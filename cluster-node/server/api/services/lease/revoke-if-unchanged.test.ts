@@ -24,7 +24,7 @@ async function previewed() {
   return { node, revoke, follow };
 }
 
-test("revokes the lease in its caller's name, and reports a lease that is gone", async () => {
+test("a conditional revoke is logged in its caller's name, and fails for a lease that is gone", async () => {
   const { node, revoke } = await previewed();
   expect(await revoke({}, callOf('root'))).toBe(3);
   expect(decodeCommand(node.values.at(-1) as Uint8Array).user).toBe('root');
@@ -32,7 +32,7 @@ test("revokes the lease in its caller's name, and reports a lease that is gone",
   await expect(revoke()).rejects.toThrow(etcdErrors.leaseNotFound.message);
 });
 
-test('keeps a lease that gains a key in an undecided slot before the revocation', async () => {
+test('a conditional revoke keeps a lease that gains a key in an earlier, undecided slot', async () => {
   const { node, revoke } = await previewed();
   node.holdDisk();
   void node.write(put('new', 'kept', 1n));
@@ -42,7 +42,7 @@ test('keeps a lease that gains a key in an undecided slot before the revocation'
   expect([await revoked, node.valueOf('new')]).toEqual([null, 'kept']);
 });
 
-test('a follower needs permission to forward, and checks the keys first', async () => {
+test('a follower forwards a conditional revoke only if allowed to, and checks the keys first', async () => {
   const { node, revoke, follow } = await previewed();
   follow();
   await expect(revoke()).rejects.toThrow(etcdErrors.notLeader.message);
@@ -56,7 +56,7 @@ test('a follower needs permission to forward, and checks the keys first', async 
   expect(reserve).not.toHaveBeenCalled();
 });
 
-test('revokes nothing for another generation, without a current state, or for a client that has gone', async () => {
+test('a conditional revoke does nothing for another generation, without a leader, or if cancelled', async () => {
   const { node, revoke } = await previewed();
   expect(await revoke({ generation: 2 })).toBeNull();
   vi.spyOn(node.port, 'readBarrier').mockRejectedValueOnce(new NodeUnavailableError('noLeader', false));

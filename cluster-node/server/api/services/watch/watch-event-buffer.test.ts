@@ -27,7 +27,7 @@ function setUp() {
   return { room, bidiCall, held, sent, watcher };
 }
 
-test('sends the first event at once, and later events together after a pause', async () => {
+test('the watch buffer sends the first event at once, and later events together after a pause', async () => {
   const { sent, watcher, room } = setUp();
   const [a, b] = [watcher('a'), watcher('b')];
   a.hold(1, 'x');
@@ -45,14 +45,14 @@ test('sends the first event at once, and later events together after a pause', a
   expect(room.has(ROOM_BYTES)).toBe(true);
 });
 
-test('sends a batch early when it reaches the size limit', () => {
+test('the watch buffer sends a batch early when it reaches the size limit', () => {
   const { sent, watcher } = setUp();
   const a = watcher('a');
   for (const revision of [1, 2, 3]) a.hold(revision, `${revision}`.padEnd(30_000));
   expect(sent).toEqual(['a 2: 12']);
 });
 
-test('stops sending batches until the client reads', async () => {
+test('the watch buffer stops sending batches until the client reads', async () => {
   const { sent, watcher, held, bidiCall } = setUp();
   for (const name of 'abc') watcher(name).hold(1, 'x'.padEnd(150_000));
   await vi.advanceTimersByTimeAsync(1000);

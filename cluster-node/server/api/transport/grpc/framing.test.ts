@@ -11,7 +11,7 @@ function readAll(reader: GrpcFrameReader, chunk: Buffer): Uint8Array[] {
   return messages;
 }
 
-test.each([1, 2, 3, 4, 5, 6, 7, 100, 2000])('reassembles messages from chunks of %d bytes', (size) => {
+test.each([1, 2, 3, 4, 5, 6, 7, 100, 2000])('gRPC messages are reassembled from chunks of %d bytes', (size) => {
   const reader = new GrpcFrameReader(1000);
   const read: Uint8Array[] = [];
   for (let at = 0; at < body.length; at += size) read.push(...readAll(reader, body.subarray(at, at + size)));
@@ -42,7 +42,7 @@ test('the bytes after a large message do not keep that message in memory', () =>
   expect(sizes.at(-1)).toBe(1);
 });
 
-test('refuses an oversized message from its length prefix alone', () => {
+test('the gRPC reader refuses an oversized message from its length prefix alone', () => {
   expect(() => readAll(new GrpcFrameReader(999), grpcFrame(Buffer.alloc(1000)).subarray(0, 5))).toThrow(
     'grpc: received message larger than max (1000 vs. 999)',
   );
@@ -65,6 +65,6 @@ test.each([
   ['', null],
   ['5', null],
   ['123456789S', null],
-])('parses grpc-timeout %s as %s ms', (header, expected) => {
+])('the grpc-timeout %s is parsed as %s ms', (header, expected) => {
   expect(parseGrpcTimeout(header)).toBe(expected);
 });

@@ -13,11 +13,11 @@ test.for([
   ['auth/user/add', { name: 'a user', password: {} }, '"password" must be a string'],
   ['watch', { create_request: key }, '"create_request" must be an object'],
   ['watch', { create_request: { key, filters: 'NOPUT' } }, '"filters" must be a list'],
-] as const)('refuses %s with %j', ([path, json, message]) => {
+] as const)('the JSON gateway refuses %s with the malformed body %j', ([path, json, message]) => {
   expect(() => write(path, json)).toThrow(message);
 });
 
-test('reads base64 in several lines, and ignores null and unknown fields', () => {
+test('the JSON gateway reads base64 in several lines, and ignores null and unknown fields', () => {
   const plain = write('kv/put', { key, value: 'YWJjYQ==' });
   expect(write('kv/put', { key, value: 'YWJj\nYQ==\n', lease: null, extra: { key: 5 } })).toEqual(plain);
   expect(() => write('maintenance/downgrade', { version: '3.4' })).not.toThrow();

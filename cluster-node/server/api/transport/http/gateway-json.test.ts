@@ -30,17 +30,17 @@ test('the error for a broken body does not quote it', () => {
   expect(() => parseGatewayJson('{"password":"secret",}')).toThrow(/^the body is not valid JSON at position 21$/);
 });
 
-test('splits a body after each outermost object, not at braces in strings', () => {
+test('the JSON gateway splits a body after each outermost object, not at braces in strings', () => {
   const objects = ['{"a":{"b":1}}', '\n{"c":"}{"}', String.raw`{"d":"\"}","e":"\\"}`, '{"unfinished":'];
   expect(splitJsonObjects(objects.join(''))).toEqual(objects);
 });
 
-test('refuses a body with more than 1024 requests', () => {
+test('the JSON gateway refuses a body with more than 1024 requests', () => {
   expect(splitJsonObjects('{}'.repeat(1024))).toHaveLength(1024);
   expect(() => splitJsonObjects('{}'.repeat(1025))).toThrow(RangeError);
 });
 
-test("converts camel-case names to the protocol's field names, at any depth", () => {
+test("the JSON gateway converts camel-case names to the protocol's field names, at any depth", () => {
   const given = { TTL: 5, memberID: '1', success: [{ requestRange: { rangeEnd: 'YQ==', keys_only: true } }] };
   expect(toProtoFieldNames(given, requestFieldsOf('KV/Txn'))).toEqual({
     TTL: 5,

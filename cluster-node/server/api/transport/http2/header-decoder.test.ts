@@ -14,7 +14,7 @@ test.each([
   ['C.2.2', '040c2f73616d706c652f70617468', ':path: /sample/path'],
   ['C.2.3', '100870617373776f726406736563726574', 'password: secret'],
   ['C.2.4', '82', ':method: GET'],
-])('%s: decodes a single field', (_, block, field) => {
+])('%s: HPACK decodes a single field', (_, block, field) => {
   expect(listOf(decoder(), block)).toEqual([field]);
 });
 
@@ -41,7 +41,7 @@ test.each([
       '828785bf408825a849e95ba97d7f8925a849e95bb8e8b4bf',
     ],
   ],
-])('%s: decodes successive requests with a shared table', (_, blocks) => {
+])('%s: HPACK decodes successive requests with a shared table', (_, blocks) => {
   const using = decoder();
   expect(blocks.map((block) => listOf(using, block))).toEqual(requests);
 });
@@ -82,7 +82,7 @@ test.each([
        72c1ab270fb5291f9587316065c003ed4ee5b1063d5007`,
     ],
   ],
-])('%s: decodes responses that evict fields from the table', (_, blocks) => {
+])('%s: HPACK decodes responses that evict fields from the table', (_, blocks) => {
   const using = decoder();
   expect(blocks.map((block) => listOf(using, block))).toEqual(answers);
   // The first of four that fit, and no fifth.
@@ -102,11 +102,11 @@ test.each([
   ['the end of a string inside it', '0084ffffffff00', 'not in the Huffman code'],
   ['padding of more than seven bits', '008207ff00', 'not in the Huffman code'],
   ['padding that is not of ones', '00810000', 'not in the Huffman code'],
-])('refuses %s', (_, block, flaw) => {
+])('the HPACK decoder refuses %s', (_, block, flaw) => {
   expect(() => decoder().decodeFields(hex(block))).toThrow(flaw);
 });
 
-test('refuses a header list above the size limit, however small its block', () => {
+test('the HPACK decoder refuses a header list above the size limit, however small its block', () => {
   const using = decoder();
   // A length of 4000: 127 and 3873 more.
   const long = Buffer.concat([hex('40016b7fa11e'), Buffer.alloc(4000, 'v')]);
@@ -114,7 +114,7 @@ test('refuses a header list above the size limit, however small its block', () =
   expect(() => using.decodeFields(Buffer.alloc(9, 0xbe))).toThrow('headers of more than 32768 bytes');
 });
 
-test('decodes a cached block again after the table has changed', () => {
+test('the HPACK decoder decodes a cached block again after the table has changed', () => {
   const using = decoder();
   const withIndex = hex('838684be');
   using.decodeFields(hex('40 0161 0131'));
@@ -133,13 +133,13 @@ test.each([
   ['a pseudo-header after another', { a: '1', ':authority': 'x' }],
   ['a line end in a value', { a: '1\r\nb: 2' }],
   ['an empty path', { ':path': '' }],
-])('treats a block as an invalid request: %s', (_, more: Record<string, string>) => {
+])('the HPACK decoder treats a block as an invalid request: %s', (_, more: Record<string, string>) => {
   const pseudo = { ':method': 'POST', ':scheme': 'http', ':path': '/' };
   expect(decoder().decodeRequest(encodeHpackHeaders(pseudo))?.get(':path')).toBe('/');
   expect(decoder().decodeRequest(encodeHpackHeaders({ ...pseudo, ...more }))).toBeNull();
 });
 
-test('joins a repeated header, and refuses a repeated pseudo-header', () => {
+test('the HPACK decoder joins a repeated header, and refuses a repeated pseudo-header', () => {
   const pseudo = encodeHpackHeaders({ ':method': 'POST', ':scheme': 'http', ':path': '/' });
   const twice = (block: Buffer) => decoder().decodeRequest(Buffer.concat([pseudo, block, block]));
   expect(twice(encodeHpackHeaders({ a: '1' }))?.get('a')).toBe('1, 1');
@@ -156,7 +156,7 @@ test('strings of any length decode to what was encoded', () => {
   }
 });
 
-test('decodes the longest Huffman code, and an empty string', () => {
+test('the HPACK decoder decodes the longest Huffman code, and an empty string', () => {
   // Line feed has 30 bits, and two ones fill the byte.
   expect(decodeHuffman(hex('fffffff3'))).toBe('\n');
   expect(decodeHuffman(hex(''))).toBe('');

@@ -14,7 +14,7 @@ function pinged() {
   return { answers, output, pings };
 }
 
-test('delays the answer to a bandwidth ping while little data is sent', () => {
+test('the answer to a bandwidth ping is delayed while little data is sent', () => {
   const { answers } = pinged();
   vi.advanceTimersByTime(9999);
   expect(answers).toEqual([]);
@@ -22,12 +22,12 @@ test('delays the answer to a bandwidth ping while little data is sent', () => {
   expect(answers).toEqual([BANDWIDTH_PING_PAYLOAD]);
 });
 
-test('closing cancels the timer of a waiting answer', () => {
+test('closing a connection cancels the timer of a delayed ping answer', () => {
   pinged().pings.close();
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test('answers a bandwidth ping at once if much data is sent before or after it', () => {
+test('a bandwidth ping is answered at once if much data is sent before or after it', () => {
   const { answers, output, pings } = pinged();
   output.totalBytes += 20_000;
   pings.onWritten();
@@ -37,7 +37,7 @@ test('answers a bandwidth ping at once if much data is sent before or after it',
   expect([answers.length, vi.getTimerCount()]).toEqual([2, 0]);
 });
 
-test('answers other pings at once and in order', () => {
+test('pings that do not measure bandwidth are answered at once and in order', () => {
   const { answers, pings } = pinged();
   pings.onPing(Buffer.alloc(8));
   expect(answers).toEqual([BANDWIDTH_PING_PAYLOAD, Buffer.alloc(8)]);
