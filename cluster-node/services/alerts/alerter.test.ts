@@ -12,12 +12,12 @@ async function calm(...given: ConstructorParameters<typeof Site>): Promise<Site>
 const lose = (site: Site, ...slots: number[]) => slots.forEach((slot) => site.down.add(slot));
 const bringBack = (site: Site, ...slots: number[]) => slots.forEach((slot) => site.restart(slot));
 
-describe('one problem gives one message, and one when it ends', () => {
+describe('one problem sends one message, and one when it ends:', () => {
   test.each([
     [3, [1, 2]],
     [3, [2, 3]],
     [5, [1, 3, 5]],
-  ])('of %i nodes, %j are lost', async (size, lost) => {
+  ])('a lost quorum, when of %i nodes %j are lost', async (size, lost) => {
     const site = await calm(size);
     lose(site, ...lost);
     await site.run(15);
@@ -28,7 +28,7 @@ describe('one problem gives one message, and one when it ends', () => {
     expect(site.told()).toEqual(['beginning noQuorum', 'end noQuorum']);
   });
 
-  test('a node that is down and the lost margin share their messages, whoever leads', async () => {
+  test('a node that is down and the lost fault tolerance share their messages, whoever leads', async () => {
     const site = await calm(3);
     lose(site, 1);
     await site.run(100);
@@ -50,7 +50,7 @@ describe('one problem gives one message, and one when it ends', () => {
     expect(site.told()).toEqual(['beginning quotaNearlyFull', 'end quotaNearlyFull']);
   });
 
-  test('an outage that a restart of all nodes ends has lasted until then', async () => {
+  test('an outage that a restart of all nodes ends is reported with its full duration', async () => {
     const site = await calm(3);
     lose(site, 2, 3);
     await site.run(300);
@@ -61,7 +61,7 @@ describe('one problem gives one message, and one when it ends', () => {
     expect(endedAtUnixMs! - sinceUnixMs).toBeCloseTo(300_000, -4);
   });
 
-  test('nodes that see different things through a third do not undo each other', async () => {
+  test("nodes that hear each other only through a third do not end each other's alerts", async () => {
     const site = await calm(3);
     site.leader = 2;
     site.cut.add('1-3');
@@ -72,7 +72,7 @@ describe('one problem gives one message, and one when it ends', () => {
     expect(site.told()).toEqual(['beginning hostBad']);
   });
 
-  test('the alarm of a node that no longer answers is not over', async () => {
+  test('the alarm of a node that no longer answers is not reported as ended', async () => {
     const site = await calm(5);
     site.extras.set(2, { alarms: [{ kind: 'snapshotFailed', text: 'no snapshot' }] });
     await site.run(30);
@@ -82,7 +82,7 @@ describe('one problem gives one message, and one when it ends', () => {
   });
 
   test.each(['logDiffers', 'logsSplit'] as const)(
-    'a node under %s is reported, and counts for no quorum',
+    'a node with the alarm %s is reported, and counts for no quorum',
     async (kind) => {
       const site = await calm(3);
       site.extras.set(2, { alarms: [{ kind, text: 'its log differs' }] });
@@ -102,7 +102,7 @@ describe('one problem gives one message, and one when it ends', () => {
     expect(site.told()).toEqual(['beginning backupFailed', 'end backupFailed']);
   });
 
-  test('certificates that expire are news again, and the warning does not end', async () => {
+  test('expired certificates send a new alert, without an end message for the earlier warning', async () => {
     const site = await calm(3);
     site.extras.set(2, { certificatesExpireAtUnixMs: START_UNIX_MS + 80_000 });
     await site.run(150);
@@ -110,8 +110,8 @@ describe('one problem gives one message, and one when it ends', () => {
   });
 });
 
-describe('nothing is sent', () => {
-  test('for restarts in turn, however long they take together', async () => {
+describe('no alert is sent', () => {
+  test('for a rolling restart, however long it takes in total', async () => {
     const site = await calm(3);
     for (const slot of [3, 2, 1]) {
       lose(site, slot);
@@ -122,7 +122,7 @@ describe('nothing is sent', () => {
     expect(site.told()).toEqual([]);
   });
 
-  test('of an outage that only a node without any network saw', async () => {
+  test('for an outage that only a node without any network saw', async () => {
     const site = await calm(3);
     site.cut.add('1-2').add('1-3');
     site.takes = (from) => from !== 1;
@@ -133,7 +133,7 @@ describe('nothing is sent', () => {
     expect(site.told()).toEqual([]);
   });
 
-  test('to a new receiver of what has ended before', async () => {
+  test('to a new receiver for a problem that ended before it was added', async () => {
     const site = await calm(3);
     lose(site, 2, 3);
     await site.run(30);
@@ -146,7 +146,7 @@ describe('nothing is sent', () => {
 });
 
 describe('a receiver that fails', () => {
-  test('from one host is told by the next', async () => {
+  test('from one host gets the alert from the next host', async () => {
     const site = await calm(5);
     site.takes = (from) => from !== 1;
     lose(site, 3, 4, 5);
@@ -154,7 +154,7 @@ describe('a receiver that fails', () => {
     expect(site.messages.map(({ from }) => from)).toEqual([2]);
   });
 
-  test('shows as failing, is tried rarely, and then hears of all that it has missed at once', async () => {
+  test('shows as failing, is retried rarely, and then gets all missed alerts in one message', async () => {
     const site = await calm(3);
     site.takes = () => false;
     for (let outage = 0; outage < 2; outage++) {
@@ -181,7 +181,7 @@ describe('a receiver that fails', () => {
     expect(site.alerter(1).status.failures).toMatchObject([{ reason: 'refused one' }]);
   });
 
-  test('and is Alertmanager sees what it has missed fire for a minute', async () => {
+  test('and is an Alertmanager later gets each missed alert as firing for a minute', async () => {
     const site = await calm(3, ['alertmanager']);
     site.takes = () => false;
     lose(site, 2, 3);
@@ -195,7 +195,7 @@ describe('a receiver that fails', () => {
   });
 });
 
-test('Alertmanager is told again each minute, and a heartbeat is called only while clients are served', async () => {
+test('Alertmanager gets an alert again each minute, and a heartbeat only goes while clients are served', async () => {
   const site = await calm(3, ['alertmanager', 'heartbeat']);
   await site.run(180);
   expect(site.told('heartbeat')).toHaveLength(4);
@@ -215,7 +215,7 @@ test('Alertmanager is told again each minute, and a heartbeat is called only whi
 });
 
 describe('a silence', () => {
-  test('of a host covers its node and the margin, but no outage, and what lasts is told after it', async () => {
+  test("of a host hides its node's alerts but no outage, and lasting alerts are sent when it ends", async () => {
     const site = await calm(3);
     site.configure({ silences: [{ nodeId: 'n-3', untilUnixMs: START_UNIX_MS + 400_000 }] });
     lose(site, 3);
@@ -229,7 +229,7 @@ describe('a silence', () => {
     expect(site.told()).toEqual(['beginning noQuorum', 'end noQuorum', 'beginning nodeSilent, beginning noMargin']);
   });
 
-  test('comes with maintenance, and ends with it', async () => {
+  test("begins and ends with a host's maintenance", async () => {
     const site = await calm(3);
     for (const slot of [1, 2]) site.extras.set(slot, { inMaintenance: 'n-3' });
     lose(site, 3);
@@ -241,7 +241,7 @@ describe('a silence', () => {
   });
 
   test.each([0, 3])(
-    'of maintenance hides slow reboots whose turns end %i s after the node is back',
+    'for maintenance hides slow reboots whose lock ends %i s after the node is back',
     async (seconds) => {
       const site = await calm(3);
       for (const rebooted of [3, 2, 1, 3]) {
@@ -258,7 +258,7 @@ describe('a silence', () => {
     },
   );
 
-  test('of the cluster hides for good what begins and ends in it', async () => {
+  test('of the cluster permanently hides alerts that begin and end during it', async () => {
     const site = await calm(3);
     site.configure({ silences: [{ untilUnixMs: START_UNIX_MS + 200_000 }] });
     lose(site, 2, 3);
@@ -289,7 +289,7 @@ test('many long alerts still fit the frame between nodes', async () => {
 const [MINUTE, HOUR] = [60_000, 3_600_000];
 const seeds = (process.env['SYNOD_ALERT_SEEDS'] ?? '1').split(',').map(Number);
 
-test.each(seeds)('a day of flapping links and failing receivers, seed %i', async (seed) => {
+test.each(seeds)('a day of flapping links and failing receivers sends few messages, seed %i', async (seed) => {
   const random = new Random(seed);
   const site = await calm(3);
   const outages: { fromMs: number; toMs: number }[] = [];
@@ -355,7 +355,7 @@ test.each(seeds)('a day of flapping links and failing receivers, seed %i', async
   expect(site.messages.length).toBeLessThan(flaps / 2 + 2 * long.length);
 });
 
-describe('a node that hears no other', () => {
+describe('a node that hears no other node', () => {
   test.each([14, 16, 18, 26, 28])('pages nobody when its cable returns after %i s', async (seconds) => {
     const site = await calm(3);
     site.cut.add('1-3').add('2-3');

@@ -49,7 +49,7 @@ function mail(port: number, withinMs = PATIENT_MS) {
 
 const answering = (text: string) => serve((socket) => socket.once('data', () => socket.write(text)));
 
-test('a redirect is not followed, and an answer is never quoted', async () => {
+test("a receiver's redirect is not followed, and its response is never quoted in the error", async () => {
   const port = await answering(`HTTP/1.1 302 ${SECRET}\r\nLocation: http://127.0.0.1/${SECRET}\r\n\r\n${SECRET}`);
   expect(await post(port)).toBe('it responded with HTTP status 302');
   expect(await post(await answering(`${SECRET}\r\n\r\n`))).toBe('its response is not HTTP (HPE_INVALID_CONSTANT)');
@@ -58,7 +58,7 @@ test('a redirect is not followed, and an answer is never quoted', async () => {
   );
 });
 
-test.each(['webhook', 'mail'] as const)('a %s that is held back gets no byte', async (kind) => {
+test.each(['webhook', 'mail'] as const)('a %s receiver gets no bytes if the alert is held back', async (kind) => {
   const got = Promise.withResolvers<number>();
   const port = await serve((socket) => socket.on('close', () => got.resolve(socket.bytesRead)).write('220 ready\r\n'));
   const receiver: AlertReceiver =
@@ -75,11 +75,11 @@ test.each(['webhook', 'mail'] as const)('a %s that is held back gets no byte', a
   expect([reasonOf(failure), await got.promise]).toEqual([expect.stringContaining('held back'), 0]);
 });
 
-test('an answer without an end is not read', async () => {
+test('a webhook succeeds on status 200 without waiting for the response body', async () => {
   expect(await post(await answering('HTTP/1.1 200 OK\r\nContent-Length: 999999999\r\n\r\n'))).toBeNull();
 });
 
-test('a receiver that says nothing is given up', async () => {
+test('delivery to a silent receiver times out', async () => {
   const port = await serve(() => undefined);
   expect([await post(port, 50), await mail(port, 50)]).toEqual([
     'no response within 50 ms',
@@ -100,7 +100,7 @@ test('a mail server without STARTTLS never gets the password', async () => {
   expect(heard).not.toContain('AUTH');
 });
 
-test('a mail that some recipients get is told apart from one that nobody gets', async () => {
+test('a mail that only some recipients get is reported as partial, not as undelivered', async () => {
   const port = await serve((socket) => {
     socket.write('220 ready\r\n');
     createInterface({ input: socket })
@@ -168,6 +168,6 @@ test.for([
   ['db1', '127.0.0.1', 'db1'],
   ['db1', '10.0.0.1', '[10.0.0.1]'],
   ['localhost.localdomain', 'fd00::1', '[IPv6:fd00::1]'],
-] as const)('%s at %s greets as %s', ([name, address, greeting]) =>
+] as const)('the host %s at %s greets a mail server as %s', ([name, address, greeting]) =>
   expect(smtpGreetingName(name, address)).toBe(greeting),
 );

@@ -36,7 +36,7 @@ test.each([20, 200])('a cause that becomes known %i s into an outage is sent onc
   ]);
 });
 
-test('a node whose host refuses connections is down, and nobody is sent to check the power', async () => {
+test('a node whose host refuses connections is reported as down, not as silent', async () => {
   const site = await calm(3);
   site.down.add(3);
   site.extras.set(1, { closed: [3] });
@@ -44,7 +44,7 @@ test('a node whose host refuses connections is down, and nobody is sent to check
   expect(notices(site).map(({ alert }) => alert.condition)).toEqual(['nodeDown', 'noMargin']);
 });
 
-test('a node that all other hosts refuse does not claim that their nodes are down', async () => {
+test('a node that all other hosts refuse reports that it may be cut off, not that they are down', async () => {
   const site = await calm(3);
   site.down.add(1).add(2);
   site.extras.set(3, { closed: [1, 2] });
@@ -92,7 +92,7 @@ test('a node that is cut off later gets an alert of its own', async () => {
 test.each([
   ['slowDisk', ['beginning linksSlow']],
   ['slowLinks', []],
-] as const)('while the fault %s is injected, slow links send %j', async (kind, sent) => {
+] as const)('while the fault %s is injected, slow links send the alerts %j', async (kind, sent) => {
   const site = await calm(3);
   const slowTo = (...slots: number[]) => slots.map((memberSlot) => ({ memberSlot, roundTripMs: 600 }));
   site.extras.set(1, { slowLinks: slowTo(3) }).set(2, { slowLinks: slowTo(3) });

@@ -63,7 +63,7 @@ test('an outage that changes its kind, with alarms at all nodes, pages once', as
   ).toEqual(['beginning putsRefused', 'end putsRefused']);
 });
 
-test('writes that time out on slow disks are paged as that', async () => {
+test('writes that time out on slow disks are paged with the slow disks as the cause', async () => {
   const site = await calm();
   const serving = { ...quiet, writesTimeOutForMs: 9000 };
   for (const slot of [1, 2, 3]) site.extras.set(slot, { slowSyncMs: 2800, serving });
@@ -83,7 +83,7 @@ test.each([5, 9, 10, 11, 25])('a lost quorum in second %i does not rename an out
   expect(site.alerter(1).status.firing).toMatchObject([{ title: 'orders refuses puts' }]);
 });
 
-test('nodes that hear nobody blame nobody, and their pages have one identity', async () => {
+test('isolated nodes name only themselves, and their pages share one fingerprint', async () => {
   const site = await calm();
   site.cut.add('1-2').add('1-3').add('2-3');
   await site.run(30);
@@ -107,14 +107,14 @@ test('a page names a busy host and an injected fault', async () => {
   );
 });
 
-test('each of several long outages pages', async () => {
+test('each of several long outages sends its own page', async () => {
   const site = await calm();
   await freeze(site, [2, 3], [16, 20, 5]);
   expect(delivered(site)).toEqual(Array.from({ length: 5 }, () => OF_LONE_NODE).flat());
   expect(site.messages.flatMap(({ notices }) => notices).filter(({ alert }) => alert.wasCutOff)).toEqual([]);
 });
 
-test.each([[[1, 2]], [[2, 3]]])('short outages of %j add up to one alert, which hides no long one', async (slots) => {
+test.each([[[1, 2]], [[2, 3]]])('short outages of %j make one alert, and a long one still pages', async (slots) => {
   const site = await calm();
   await freeze(site, slots, [7, 9, 3]);
   expect(delivered(site)).toEqual([]);
@@ -145,7 +145,7 @@ test.each([
   ]);
 });
 
-test.each([3, 1])('a node of %i that keeps flapping is one warning', async (size) => {
+test.each([3, 1])('a flapping node in a cluster of %i sends one warning and no page', async (size) => {
   const site = await calm(size);
   await freeze(site, [size], [6, 14, 15]);
   await site.run(120);
@@ -160,7 +160,7 @@ test.each([3, 1])('a node of %i that keeps flapping is one warning', async (size
 test.each([
   [['1-2', '1-3'], []],
   [['1-2', '1-3', '2-3'], ONE_OUTAGE],
-])('with the peer links %j cut, the client ports tell who serves and who has paged', async (links, wanted) => {
+])('with the peer links %j cut, nodes use the client ports to avoid needless pages', async (links, wanted) => {
   const site = await calm();
   site.areClientPortsOpen = true;
   for (const link of links) site.cut.add(link);
@@ -177,7 +177,7 @@ test('a node that is down for just under a minute in every two is reported', asy
   expect(delivered(site, 'warning')[0]).toBe('+ node-3 of orders did not respond on several occasions');
 });
 
-test('a full disk pages nobody', async () => {
+test("one node's full disk sends a warning, but no page", async () => {
   const site = await calm();
   site.extras.set(3, { alarms: [{ kind: 'diskFull', text: 'full' }] });
   await site.run(30);

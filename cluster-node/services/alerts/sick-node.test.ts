@@ -29,7 +29,7 @@ test.each([
   ['expired', 'ownCertificate', 'has a certificate problem'],
   ['ownCertificate', 'certificate', 'has a certificate problem'],
   ['refusedByPeer', 'data', 'is refused by other nodes'],
-] as const)('a node with the flaw %s is named in one message', async (own, theirs, says) => {
+] as const)('a node with the link problem %s is named in one message', async (own, theirs, says) => {
   refuse([1], [own, theirs]);
   await site.run(200);
   expect(titles()).toEqual([[`node-1 of orders ${says}`, 'orders tolerates no further failure']]);

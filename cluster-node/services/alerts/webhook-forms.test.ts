@@ -46,7 +46,7 @@ async function post(own: Partial<HttpReceiver>, { count = 1, statuses = [200] } 
   return { failure: await deliverAlerts({ receiver, secret, token: 'hush', items, sender }), ...got.at(-1) };
 }
 
-test.for(['discord', 'google-chat', 'teams'] as const)('%s shows or counts every alert', async (format) => {
+test.for(['discord', 'google-chat', 'teams'] as const)('a %s message shows or counts every alert', async (format) => {
   for (const count of [1, 10, 128]) {
     const { body, headers } = await post({ format }, { count });
     const shown = JSON.stringify(shownBy[format].parse(body));
@@ -64,17 +64,17 @@ test.for([
   ['prod-1.westeurope.logic.azure.com:443/workflows/a', 'teams'],
   ['a.b.environment.api.powerplatform.com/powerautomate', 'teams'],
   ['hooks.slack.com/services/a', 'alertmanager'],
-])('%s has the format %s', ([address, format]) =>
+])('the webhook URL %s is detected as the format %s', ([address, format]) =>
   expect(detectWebhookFormat(new URL(`https://${address}`))).toBe(format),
 );
 
-test('a token is sent only as the receiver says', async () => {
+test("a token is sent only in the header that the receiver's settings name", async () => {
   expect((await post({ bearer: true })).headers?.authorization).toBe('Bearer hush');
   expect((await post({ kind: 'alertmanager', header: 'X-Key' })).headers?.['x-key']).toBe('hush');
   expect(JSON.stringify(await post({}))).not.toContain('hush');
 });
 
-test('a short rate limit is waited out, and a refusal has a cause', async () => {
+test('a webhook is retried after a short rate limit, and a refusal is reported with its cause', async () => {
   expect((await post({}, { statuses: [429, 200] })).failure).toBeNull();
   expect((await post({}, { statuses: [401] })).failure?.cause).toBe('token');
   expect((await post({}, { statuses: [400] })).failure?.cause).toBe('wrongFormat');
@@ -88,7 +88,7 @@ test.for(Object.entries(webhookFormatters))("a client's name makes no mention or
   expect(shown).not.toMatch(/<|@all|\]\(|https:|www\./);
 });
 
-test.for(['\n', '\r', '\r\n\n', '\v', '\f', '\x85', '\u2028', '\u2029'])('%j adds no line to an alert', async (end) => {
+test.for(['\n', '\r', '\r\n\n', '\v', '\f', '\x85', '\u2028', '\u2029'])('%j injects no alert line', async (end) => {
   const bodiesWith = async (text: string) => {
     const site = new Site(1);
     site.extras.set(1, { host: [{ level: 'bad', subject: text, text, nextStep: text }] });
@@ -104,7 +104,7 @@ test.for(['\n', '\r', '\r\n\n', '\v', '\f', '\x85', '\u2028', '\u2029'])('%j add
   expect(lines).toHaveLength(linesIn(await bodiesWith('app')).length);
 });
 
-test.for(Object.entries(webhookFormatters))('markup adds no line in %s', ([, form]) => {
+test.for(Object.entries(webhookFormatters))('HTML or Markdown in a text adds no line in %s', ([, form]) => {
   const body = form([{ ...item, lines: ['a&#10;b&NewLine;c<br>d````e````'] }], sender, 'chat');
   expect(JSON.stringify('text' in body ? body.text : body)).not.toMatch(/&[#N]|<br|```/);
 });

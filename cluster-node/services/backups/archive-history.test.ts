@@ -158,8 +158,8 @@ async function begun(store: BackupStorage): Promise<Node> {
 describe.for([
   { where: 'a directory', open: directory },
   { where: 'S3', open: bucket },
-])('in $where', ({ open }) => {
-  it.for([2, 10, 20])('begins a new history that has written %i slots where the old one wrote 10', async (slots) => {
+])('an archive in $where', ({ open }) => {
+  it.for([2, 10, 20])('gets a new history if a rolled-back node writes %i slots where it had 10', async (slots) => {
     const node = await begun(await open());
     const restore = node.copyDisk();
     await node.write(10).archive();
@@ -174,7 +174,7 @@ describe.for([
   });
 });
 
-it('finds a fork inside a segment, and before the newest backup', async () => {
+it('a fork of the archive is found inside a segment, and before the newest backup', async () => {
   const node = await begun(await directory());
   const restore = node.write(2).copyDisk();
   await node.write(3).archive();
@@ -185,7 +185,7 @@ it('finds a fork inside a segment, and before the newest backup', async () => {
   expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-27', '5-12 discarded']]);
 });
 
-it('finds a fork among backups without a log, and keeps later backups in the new history', async () => {
+it('a fork is found among backups without a log, and later backups stay in the new history', async () => {
   const node = new Node(await directory());
   await node.backUp();
   const restore = node.copyDisk();
@@ -202,7 +202,7 @@ it.for([
   ['the first history', ['1-6', '5-15 discarded', '5-12 discarded']],
   ['the second history', ['1-9', '5-15 discarded', '8-12 discarded']],
   ['the discarded history', ['1-16', '5-12 discarded']],
-] as const)('forks a second time, to a state of %s', async ([state, periods]) => {
+] as const)('an archive can fork a second time, to a state of %s', async ([state, periods]) => {
   const node = await begun(await directory());
   const ofFirst = node.copyDisk();
   await node.write(10).archive();
@@ -221,7 +221,7 @@ it.for([
   expect([await node.verify(), await node.periods()]).toEqual(['same', periods]);
 });
 
-it('sees no fork in a node that is behind, and decides nothing without a quorum', async () => {
+it('a node that is behind is not taken for a fork, and takes no backup without a quorum', async () => {
   const node = await begun(await directory());
   const behind = node.copyDisk();
   await node.write(3).archive();
@@ -232,7 +232,7 @@ it('sees no fork in a node that is behind, and decides nothing without a quorum'
   expect(await node.verify()).toBe('same');
 });
 
-it('continues an archive that it cannot compare, but verifies it only from the next backup on', async () => {
+it('an archive that cannot be compared is continued, but verified only from the next backup on', async () => {
   const node = await begun(await directory());
   node.write(3).firstKnownSlot = 6;
   expect([await node.archive(), await node.verify()]).toEqual([true, 'notJoined']);
@@ -242,7 +242,7 @@ it('continues an archive that it cannot compare, but verifies it only from the n
   expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-5', '5-8 unverified', '8-10']]);
 });
 
-it('shows no unbroken period across a fork that it cannot see, also after receipts were pruned', async () => {
+it('no restorable period spans a fork that cannot be detected, also after receipts were pruned', async () => {
   const node = await begun(await directory());
   const restore = node.copyDisk();
   await node.write(3).archive();
@@ -257,7 +257,7 @@ it('shows no unbroken period across a fork that it cannot see, also after receip
   expect(await node.periods()).toEqual(['1-8', '8-16 unverified', '16-17']);
 });
 
-it('reports no fork after an upgrade with encrypted segments', async () => {
+it('no fork is reported after an upgrade with encrypted segments', async () => {
   const node = await begun(await directory());
   await node.write(3).append(5, { hasLink: false });
   await node.write(1).archive();
@@ -266,7 +266,7 @@ it('reports no fork after an upgrade with encrypted segments', async () => {
   expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-8', '8-9 unverified', '9-10']]);
 });
 
-it('takes two segments whose checksums disagree for a fork, also if it has forgotten its own', async () => {
+it('two segments whose checksums disagree are a fork, even if the node has forgotten its checksums', async () => {
   const node = await begun(await directory());
   const restore = node.copyDisk();
   await node.write(3).archive();
@@ -278,7 +278,7 @@ it('takes two segments whose checksums disagree for a fork, also if it has forgo
   expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-16', '1-8 discarded']]);
 });
 
-it('takes a segment that contradicts the newest backup for a fork, also if it has forgotten its checksums', async () => {
+it('a segment that contradicts the newest backup is a fork, even if the node has no checksums left', async () => {
   const node = await begun(await directory());
   const restore = node.copyDisk();
   await node.write(3).backUp();
@@ -288,7 +288,7 @@ it('takes a segment that contradicts the newest backup for a fork, also if it ha
   expect(await node.archive()).toBe(false);
 });
 
-it('does not take a backup of the discarded history for a shared point, although the node still has it', async () => {
+it("a backup of the discarded history is not the fork's shared point, although the node still has it", async () => {
   const node = await begun(await directory());
   const restore = node.copyDisk();
   await node.write(3).backUp();
@@ -309,7 +309,7 @@ async function forked(): Promise<Node> {
   return node;
 }
 
-it('stays in the new history after a downgrade and a second upgrade', async () => {
+it('the archive stays in the new history after a downgrade and a second upgrade', async () => {
   const node = await forked();
   await node.backUp({ isOldRelease: true });
   await node.write(5).append(7, { hasLink: false });
@@ -334,7 +334,7 @@ function failReads({ store, disk }: Node, { code, times }: { code: string; times
   };
 }
 
-it('fails an upload after one failed read, instead of going back to the discarded history', async () => {
+it('an upload fails after one failed read, instead of going back to the discarded history', async () => {
   const node = await forked();
   failReads(node, { code: 'EIO', times: 1 });
   await expect(node.backUp()).rejects.toThrow('EIO');
@@ -345,7 +345,7 @@ it('fails an upload after one failed read, instead of going back to the discarde
 it.for([
   ['EACCES', 0],
   ['EIO', 3],
-] as const)('sends backups again although a note always fails with %s', async ([code, failures]) => {
+] as const)("uploads resume although a backup's metadata always fails with %s", async ([code, failures]) => {
   const node = await begun(await directory());
   failReads(node, { code, times: Infinity });
   for (let count = 0; count < failures; count++) await expect(node.backUp()).rejects.toThrow(code);
@@ -353,7 +353,7 @@ it.for([
   expect(await node.verify()).toBe('same');
 });
 
-it('keeps a backup whose note cannot be read, because it may begin a history', async () => {
+it('a backup whose metadata cannot be read is kept, because it may begin a history', async () => {
   const node = await forked();
   const [{ name }, older] = node.disk.notes as [BackupMetadata, BackupMetadata];
   const first = parseBackupName(name) as ParsedBackupName;
@@ -362,7 +362,7 @@ it('keeps a backup whose note cannot be read, because it may begin a history', a
   );
 });
 
-it('joins the next segment to one that these nodes wrote, also if they have forgotten its checksum', async () => {
+it('a segment is joined to one that these nodes wrote, even if they have forgotten its checksum', async () => {
   const node = await begun(await directory());
   const [{ log: written }, ownLog] = [await findArchiveResumePoints(node, 0), node.log];
   node.write(3).firstKnownSlot = 6;
@@ -370,7 +370,7 @@ it('joins the next segment to one that these nodes wrote, also if they have forg
   expect([await node.archive(), await node.verify()]).toEqual([true, 'same']);
 });
 
-it('reads the checksum of an unencrypted segment of an earlier release', async () => {
+it('a fork is detected from the checksum in an unencrypted segment of an earlier release', async () => {
   const node = await begun(await directory());
   const restore = node.copyDisk();
   await node.write(3).archive({ hasLink: false, isEncrypted: false });
@@ -378,7 +378,7 @@ it('reads the checksum of an unencrypted segment of an earlier release', async (
   expect(await restore().write(5).archive()).toBe(false);
 });
 
-it('refuses a segment that follows by its slots, but not by its checksum', async () => {
+it('a segment that follows by its slots but not by its checksum breaks the chain', async () => {
   const node = await begun(await directory());
   const segment = { generationId: CLUSTER, firstSlot: 5, lastSlot: 5, revision: 6, untilUnixMs: 9000 };
   const sender = { sentBy: 1, keyId: 'none', link: { before: 1, after: 2 } };
@@ -386,7 +386,7 @@ it('refuses a segment that follows by its slots, but not by its checksum', async
   expect(await node.verify()).toBe('broken');
 });
 
-it('keeps the backups on both sides of a fork for as long as an older backup is kept', async () => {
+it('the backups on both sides of a fork are kept for as long as an older backup is kept', async () => {
   const node = await begun(await directory());
   const restore = node.copyDisk();
   for (let count = 0; count < 2; count++) await node.write(1).backUp();
@@ -401,7 +401,7 @@ it('keeps the backups on both sides of a fork for as long as an older backup is 
   expect(await deleted(names.slice(0, 5))).toEqual(names.slice(0, 5));
 });
 
-it('offers the earlier backups of its own log as the start of an archive that has no segment yet', async () => {
+it("an archive without segments may start at an earlier backup of the node's own log", async () => {
   const node = new Node(await directory());
   for (let count = 0; count < 3; count++) await node.write(2).backUp();
   const earlier = async () => (await findArchiveResumePoints(node, 0)).earlier?.map(({ slot }) => slot);

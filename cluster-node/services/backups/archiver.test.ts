@@ -144,7 +144,7 @@ async function begun(): Promise<Site> {
   return site;
 }
 
-it('asks for a first backup at once, and a follower continues it twice a minute', async () => {
+it('the archiver asks for a first backup at once, and a follower then uploads the log twice a minute', async () => {
   const site = new Site();
   expect(await site.pass(HOUR)).toBeLessThanOrEqual(31 * SECOND);
   expect(site.shape).toEqual(WHOLE);
@@ -155,7 +155,7 @@ it('asks for a first backup at once, and a follower continues it twice a minute'
   expect(site.alerts).toEqual([]);
 });
 
-it('sends little while idle, and the first write after that at once', async () => {
+it('the archiver sends little while idle, and uploads the first write after that at once', async () => {
   const site = await begun();
   site.isWritten = false;
   await site.pass(MINUTE);
@@ -170,7 +170,7 @@ it('sends little while idle, and the first write after that at once', async () =
   expect(site.alerts).toEqual([]);
 });
 
-it.each([1, 2, 3])('stays within a minute through kills, restarts and changes of leader (seed %i)', async (seed) => {
+it.each([1, 2, 3])('the archive lags under a minute through kills and leader changes (seed %i)', async (seed) => {
   const [site, random] = [await begun(), new Random(seed)];
   for (let round = 0; round < 40; round++) {
     const [victim, isAll] = [1 + Math.floor(random.next() * 3), random.next() < 0.2];
@@ -184,7 +184,7 @@ it.each([1, 2, 3])('stays within a minute through kills, restarts and changes of
   expect(site.alerts).toEqual([]);
 });
 
-it('catches up after an outage in pieces of bounded size, with one alert that ends', async () => {
+it('the archiver catches up after an outage in segments of bounded size, with one alert that ends', async () => {
   const site = await begun();
   [site.isStoreUp, site.slotBytes] = [false, 2 ** 18];
   await site.pass(20 * MINUTE);
@@ -199,7 +199,7 @@ it('catches up after an outage in pieces of bounded size, with one alert that en
   expect(site.alerts).toEqual(['backupFailed', null]);
 });
 
-it('names the gap of a long outage, and ends it with one backup when the store is back', async () => {
+it('the archiver reports the gap of a long outage, and closes it with one backup afterwards', async () => {
   const site = await begun();
   site.isStoreUp = false;
   await site.pass(HOUR);
@@ -211,14 +211,14 @@ it('names the gap of a long outage, and ends it with one backup when the store i
   expect(site.alerts).toEqual(['backupFailed', null]);
 });
 
-it('leaves the work to another node if one does not reach the store', async () => {
+it('another node archives the log if one node cannot reach the destination', async () => {
   const site = await begun();
   site.host(2).reachesStore = false;
   expect(await site.pass(62 * MINUTE)).toBeLessThan(40 * SECOND);
   expect([site.shape, site.alerts]).toEqual([WHOLE, []]);
 });
 
-it('sends nothing from a node whose log is in doubt, or whose duties are outdated', async () => {
+it('a node whose log is in doubt, or whose duties are outdated, archives nothing', async () => {
   const site = await begun();
   const senders = async () => {
     const before = site.pieces.length;
@@ -233,7 +233,7 @@ it('sends nothing from a node whose log is in doubt, or whose duties are outdate
   expect(await senders()).toEqual([1]);
 });
 
-it('begins anew in a store that has lost its files, or in another store', async () => {
+it('the archive begins anew in a destination that has lost its files, or in another destination', async () => {
   const site = await begun();
   [site.backups, site.pieces] = [[], []];
   await site.pass(11 * MINUTE);
@@ -243,7 +243,7 @@ it('begins anew in a store that has lost its files, or in another store', async 
   expect(site.shape).toEqual(WHOLE);
 });
 
-it('asks for ever fewer backups if they do not help', async () => {
+it('the archiver asks for backups less and less often if they do not close the gap', async () => {
   const site = await begun();
   site.mostKeptSlots = -1;
   await site.pass(HOUR);
@@ -252,7 +252,7 @@ it('asks for ever fewer backups if they do not help', async () => {
   expect(site.alerts[0]).toBe('backupOverdue');
 });
 
-it('raises no alert while a first backup takes long, or without a quorum, and keeps nothing without a store', async () => {
+it('the archiver raises no alert for a slow first backup or lost quorum, and keeps no log if disabled', async () => {
   const site = new Site();
   site.takesBackups = false;
   await site.pass(10 * MINUTE);
@@ -268,14 +268,14 @@ it('raises no alert while a first backup takes long, or without a quorum, and ke
   expect(site.host(1).firstSlot).toBe(site.slot + 1);
 });
 
-it('sends the tail from any node that stops, and claims no later time than a quorum has confirmed', async () => {
+it('a stopping node uploads the end of its log, dated no later than a quorum has confirmed', async () => {
   const site = await begun();
   const { lastSlot, untilUnixMs } = site.pieces.at(-1) as ArchivedSegment;
   await site.host(1).shipper?.sendTail({ slot: site.slot, revision: site.slot + 1, checksum: 0, untilUnixMs: 0 });
   expect(site.pieces.at(-1)).toMatchObject({ by: 1, firstSlot: lastSlot + 1, lastSlot: site.slot, untilUnixMs });
 });
 
-it('sends the tail from a node that stops just after its start', async () => {
+it('a node that stops just after its start uploads the end of its log', async () => {
   const site = await begun();
   const { lastSlot } = site.pieces.at(-1) as ArchivedSegment;
   for (const slot of [2, 3]) site.host(slot).shipper = null;
@@ -284,7 +284,7 @@ it('sends the tail from a node that stops just after its start', async () => {
   expect(site.pieces.at(-1)).toMatchObject({ by: 1, firstSlot: lastSlot + 1, lastSlot: site.slot });
 });
 
-it('says why it sends no tail while a new peer has not reported, and sends it afterwards', async () => {
+it("the upload of the log's end fails with a reason until a new peer has reported its settings", async () => {
   const site = await begun();
   site.start(1);
   const { shipper } = site.host(1);

@@ -81,7 +81,7 @@ const harms: [what: string, kind: string, Harm][] = [
 describe.for([
   { where: 'a directory', open: async () => directory() },
   { where: 'S3', open: bucket },
-])('in $where', ({ open }) => {
+])('the check of a backup chain in $where', ({ open }) => {
   it('finds the end of the chain and its last writer', async () => {
     const store = await open();
     expect(await check(store)).toEqual({ kind: 'empty' });
@@ -108,7 +108,7 @@ describe.for([
   });
 });
 
-it.for(['backup', 'segment'])('reads the content of a %s once', async (file) => {
+it.for(['backup', 'segment'])('the chain check reads the content of a %s only once', async (file) => {
   const store = directory();
   const chain = await fill(store);
   writeFileSync(join(store.location, file === 'backup' ? chain.backup : segment(2)), 'bites');
@@ -121,7 +121,7 @@ it.for([
   ['770', '640'],
   ['2770', '640'],
   ['777', '640'],
-] as const)('in a directory of mode %s, files have mode %s', async ([ofDirectory, ofFiles]) => {
+] as const)('in a destination of mode %s, backup files have mode %s', async ([ofDirectory, ofFiles]) => {
   const store = directory();
   chmodSync(store.location, ofDirectory);
   await fill(store);
@@ -131,14 +131,14 @@ it.for([
   expect(new Set(files.map(({ mode }) => (mode & 0o777).toString(8)))).toEqual(new Set([ofFiles]));
 });
 
-it('gives a group that may only read no right to delete', async () => {
+it('a group that may only read the destination gets no right to delete segments', async () => {
   const store = directory();
   chmodSync(store.location, 0o2750);
   await fill(store);
   expect(statSync(join(store.location, `${CLUSTER}.log`)).mode & 0o777).toBe(0o750);
 });
 
-it('keeps a segment that another node has replaced before it was read back', async () => {
+it('a segment that another node has replaced before it was read back is kept', async () => {
   const store = directory();
   await fill(store);
   const overtaken = new FolderBackupStorage(store.location);

@@ -13,23 +13,23 @@ function backupAt(createdAtUnixMs: number, clusterId = CLUSTER) {
 
 const [older, newer] = [backupAt(1000), backupAt(2000)];
 
-it('finds what interrupted jobs have left, and nothing foreign', () => {
+it('the stale files of a destination are those of interrupted jobs, and never foreign files', () => {
   const left = [older.name, `${newer.name}.0123abcd.part`];
   expect(staleBackupFiles([...left, 'by-hand.backup', backupAt(0, 'c-other001').name], CLUSTER, [])).toEqual(left);
 });
 
-it('keeps a backup whose note cannot be read until a newer one is good', () => {
+it('a backup whose metadata cannot be read is kept until a newer backup is intact', () => {
   const names = [older, newer].flatMap(({ name }) => [name, `${name}.json`]);
   expect([[], [older], [newer]].map((good) => staleBackupFiles(names, CLUSTER, good))).toEqual([[], [], [older.name]]);
 });
 
-it('lists a missing folder as empty, but not if the whole destination is missing', async () => {
+it('a missing folder is listed as empty, but not if the whole destination is missing', async () => {
   const path = temporaryDisk();
   expect(await new FolderBackupStorage(path).namesIn('segments')).toEqual([]);
   await expect(new FolderBackupStorage(join(path, 'unmounted')).namesIn('segments')).rejects.toThrow('ENOENT');
 });
 
-it('does not list an unreadable folder as empty', async () => {
+it('listing an unreadable folder fails instead of returning no files', async () => {
   const store = new FolderBackupStorage(temporaryDisk());
   void failOnce('readdir', '/segments', 'EIO');
   await expect(store.namesIn('segments')).rejects.toThrow('EIO');

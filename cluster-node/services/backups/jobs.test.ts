@@ -114,7 +114,7 @@ test('nothing is pruned if the newest backup is damaged, and a damaged older one
   expect(stored()).toEqual(filesOf(next, ...older.slice(0, 2)));
 });
 
-test('a segment is stored as it came, but not if its end is missing', async () => {
+test('a segment is stored unchanged, and not at all if its input is incomplete', async () => {
   await expect(sendSegment({}, [])).rejects.toThrow('incomplete');
   expect(() => storedSegment(false)).toThrow('ENOENT');
   await sendSegment();
@@ -129,7 +129,7 @@ test('a later segment is refused where the earlier ones are missing, as under an
   await expect(sendSegment()).rejects.toThrow('does not exist');
 });
 
-test("a destination on the log's disk leaves the log its room", async () => {
+test("a destination on the log's disk may not use the space that is reserved for the log", async () => {
   own.keepFreeBytes = Number.MAX_SAFE_INTEGER;
   await expect(sendSegment()).rejects.toThrow('reserved for the log');
 });

@@ -12,16 +12,16 @@ it.each([
   ['/mnt/nas/orders', 'other:/ /mnt/nas/orders nfs4', null],
   ['/mnt/nas2', '', null],
   ['/srv/backups', '', null],
-])('%s with "%s" mounted lacks the mount %s', (path, mounted, missing) => {
+])('for the destination %s with "%s" mounted, the missing mount is %s', (path, mounted, missing) => {
   expect(findMissingMount(path, { fstab, mounts: `/dev/sda / ext4 rw\n${mounted}\n` })).toBe(missing);
 });
 
-it('notices a missing mount that fstab lists before the root file system', () => {
+it('a missing mount is detected even if fstab lists it before the root file system', () => {
   const tables = { fstab: 'nas:/export /mnt/nas nfs\nUUID=1 / ext4 defaults\n', mounts: '/dev/sda / ext4 rw\n' };
   expect(findMissingMount('/mnt/nas/orders', tables)).toBe('/mnt/nas');
 });
 
-it('notices a missing mount whose mount point is on a third file system', async ({ signal }) => {
+it('a missing mount is detected even if its mount point is on a third file system', async ({ signal }) => {
   const path = '/proc/sys/kernel';
   const folder = mkdtempSync(`${tmpdir()}/synod-mounts-`);
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -30,7 +30,7 @@ it('notices a missing mount whose mount point is on a third file system', async 
   await expect(isOnLocalDisk(path, { dataDir: '/', signal, fstabPath })).rejects.toThrow('is not mounted');
 });
 
-it("tells a folder on the node's own disk from one on another file system", async ({ signal }) => {
+it("a folder on the node's own disk counts as local, and one on another file system does not", async ({ signal }) => {
   const isLocal = (path: string) => isOnLocalDisk(path, { dataDir: tmpdir(), signal, fstabPath: '/dev/null' });
   expect([await isLocal(tmpdir()), await isLocal('/proc/sys')]).toEqual([true, false]);
 });

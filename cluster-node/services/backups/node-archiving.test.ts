@@ -52,7 +52,7 @@ test.for([
   ["ends in this node's log", { slot: 10, checksum: 1010 }, SENT],
   ['has another checksum at its end', { slot: 10, checksum: 7 }, FORKED],
   ["ends after this node's log", { slot: 21 }, FORKED],
-] as const)('continues an archive only if it is its own: one that %s', async ([, end, outcome]) => {
+] as const)('a node continues an archive only if it is its own: one that %s', async ([, end, outcome]) => {
   const { archiver, failures } = nodeThatHeard(end);
   await archiver.tick();
   expect(failures).toEqual([expect.stringContaining(outcome)]);

@@ -10,7 +10,7 @@ const PARTS = [Buffer.alloc(700, 'first'), Buffer.alloc(700, 'second')];
 test.for([
   ['a local backup', 'one.backup'],
   ['an archived segment', 'log/one.piece'],
-] as const)('%s is complete or absent, and survives once it is written, also by a repeated job', async ([, name]) => {
+] as const)('after a power cut, %s is complete or absent, and present if a job reported it', async ([, name]) => {
   const root = temporaryDisk();
   const store = new FolderBackupStorage(join(root, 'backups'));
   const path = join(store.location, name);

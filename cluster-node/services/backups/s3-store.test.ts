@@ -41,7 +41,7 @@ it.each([
   ['http://bucket.s3.localhost/a/b', true, 'a/b/'],
   ['http://bucket.objects.localhost/a', true, 'a/'],
   ['http://bucket.objects.localhost', true, ''],
-])('stores in a locked bucket at %s, and lists all pages', async (url, isBucketInHost, prefix) => {
+])('backups are stored and listed in a locked bucket at %s', async (url, isBucketInHost, prefix) => {
   const { s3, store, put } = await bucket({ url: s3DestinationSchema.shape.url.parse(url) });
   s3.isBucketInHost = isBucketInHost;
   for (const day of [1, 2]) await put(day);
@@ -55,7 +55,7 @@ it.each([
   ['s3-logs.s3-us-gov-west-1.amazonaws.com', 'us-gov-west-1', 's3-logs.s3.eu-west-3.amazonaws.com'],
   ['a.b.s3.dualstack.us-west-2.amazonaws.com', 'us-west-2', 'a.b.s3.dualstack.eu-west-3.amazonaws.com'],
   ['s3.us-west-004.example.com', 'us-west-004', 's3.us-west-004.example.com'],
-])('reads the region in %s, and changes only an endpoint of AWS', (host, region, moved) => {
+])('the S3 region is read from the host %s, and only an AWS endpoint is changed', (host, region, moved) => {
   const url = new URL(`https://${host}`);
   expect([s3RegionOf(url, DEFAULT_S3_REGION), s3RegionOf(url, 'ours'), s3RegionalHostname('eu-west-3', host)]).toEqual([
     region,
@@ -64,7 +64,7 @@ it.each([
   ]);
 });
 
-it('uploads in parts and reads back, although each request is refused and cut off first', async () => {
+it('an S3 upload in parts succeeds although each request is first refused and then cut off', async () => {
   const { s3, put } = await bucket();
   const calls: string[] = [];
   s3.interfere = (call) => {
@@ -77,7 +77,7 @@ it('uploads in parts and reads back, although each request is refused and cut of
   expect(new Set(calls.filter((call) => call.includes('partNumber'))).size).toBe(2);
 });
 
-it.each([SMALL.length, LARGE.length])('leaves nothing of %i bytes that are damaged on the host', async (length) => {
+it.each([SMALL.length, LARGE.length])('a damaged backup of %i bytes leaves nothing in S3', async (length) => {
   const { s3, put } = await bucket();
   await expect(put(1, LARGE.subarray(0, length), Buffer.alloc(length))).rejects.toThrow('damaged');
   expect([s3.objects.size, s3.uploads.size]).toEqual([0, 0]);
@@ -89,7 +89,7 @@ it.each([
   [refusal(500, 'InternalError'), /responded to GET with 500 InternalError$/, 5],
   [refusal(301, 'PermanentRedirect', '<Endpoint>b.localhost</Endpoint>'), /301 .*b\.localhost/, 1],
   [[200, '<html>Welcome</html>'], /does not respond like an S3 bucket/, 1],
-] as const)('fails on %j', async (answer, reason, attempts) => {
+] as const)('an S3 listing fails with the reason for the response %j', async (answer, reason, attempts) => {
   const { s3, store } = await bucket();
   const calls: string[] = [];
   s3.interfere = (call) => calls.push(call) > 0 && answer;
@@ -97,25 +97,25 @@ it.each([
   expect(calls).toHaveLength(attempts);
 });
 
-it.each([{ secretKey: 'wrong' }, { sessionToken: undefined }])('asks for another login than %o', async (given) => {
+it.each([{ secretKey: 'wrong' }, { sessionToken: undefined }])('S3 with %o reports a bad login', async (given) => {
   const error = await (await bucket(given)).store.names().catch((thrown: unknown) => thrown);
   expect(backupJobErrorOf('', backupJobExitCodeOf(error)).lack).toBe('login');
 });
 
-it('deletes a backup that comes back changed, and writes no note of it', async () => {
+it('a backup that reads back changed from S3 is deleted, and gets no metadata', async () => {
   const { s3, put } = await bucket();
   s3.interfere = (call) => call.startsWith('GET') && [200, 'bad backup'];
   await expect(put(1)).rejects.toThrow('SHA-256 does not match');
   expect(s3.objects.size).toBe(0);
 });
 
-it.each([300, 307])('does not count an upload as stored if the answer is a bare %i', async (status) => {
+it.each([300, 307])('an S3 upload fails if the response is a bare %i', async (status) => {
   const { s3, store } = await bucket();
   s3.interfere = (call) => call.startsWith('PUT') && [status];
   await expect(store.write(nameOf(1), [SMALL], await sizeAndDigestOf([SMALL]))).rejects.toThrow(`PUT with ${status}`);
 });
 
-it('names a backup whose note is damaged', async () => {
+it('an S3 listing marks a backup whose metadata is damaged as unread', async () => {
   const { store, put } = await bucket();
   for (const day of [1, 2]) await put(day);
   const half = [Buffer.from('{')];
@@ -123,7 +123,7 @@ it('names a backup whose note is damaged', async () => {
   expect(await listBackupMetadata(store, null)).toMatchObject([{ name: nameOf(2) }, { unread: nameOf(1) }]);
 });
 
-it('lists and prunes the other backups if one is refused', async () => {
+it('the other backups are listed and pruned if S3 denies access to one backup', async () => {
   const { s3, store, put } = await bucket();
   for (const day of [1, 2]) await put(day);
   s3.interfere = (call) => call.includes(`/${nameOf(1)}`) && refusal(403, 'AccessDenied');
@@ -133,7 +133,7 @@ it('lists and prunes the other backups if one is refused', async () => {
   await expect(listBackupMetadata(store, null)).rejects.toThrow('GET with 403');
 });
 
-it.each([SMALL.length, LARGE.length])('stores %i bytes where server-side encryption is required', async (length) => {
+it.each([SMALL.length, LARGE.length])('%i bytes are stored if S3 requires server-side encryption', async (length) => {
   const [plain, encrypting] = [await bucket(), await bucket({ sse: 'aws:kms', sseKmsKeyId: 'alias/backups' })];
   for (const { s3 } of [plain, encrypting])
     s3.requiredHeaders = {
@@ -145,7 +145,7 @@ it.each([SMALL.length, LARGE.length])('stores %i bytes where server-side encrypt
   expect(await listBackupMetadata(encrypting.store, null)).toMatchObject([{ fileBytes: length }]);
 });
 
-it('reads many objects over few connections, also if it must first learn the region', async () => {
+it('many S3 objects are read over few connections, also if the region must be learned first', async () => {
   const { s3, store } = await bucket();
   const names = Array.from({ length: 400 }, (_, at) => String(1000 + at));
   for (const name of names) s3.objects.set(`a/b/${name}`, Buffer.from(name));

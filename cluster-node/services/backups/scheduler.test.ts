@@ -124,7 +124,7 @@ const timesOf = (notes: readonly BackupMetadata[]) =>
     .map((time) => time.replace('T', ' '))
     .sort();
 
-it('does nothing in the first quarter of an hour, and then backs up once on two followers', async () => {
+it('the scheduler waits 15 minutes, and then takes each backup once and keeps it on two followers', async () => {
   const site = await new Site(6 * HOUR).start(1, 2, 3);
   await site.pass(14 * MINUTE);
   expect([site.asked, site.trouble]).toEqual([0, null]);
@@ -137,7 +137,7 @@ it('does nothing in the first quarter of an hour, and then backs up once on two 
   expect(site.store).toEqual(site.taken);
 });
 
-it('keeps the newest three, and the first of each hour, day and week', async () => {
+it('retention keeps the newest three backups, and the first of each hour, day and week', async () => {
   const site = await new Site(30 * MINUTE, { hours: 3, days: 2, weeks: 1 }).start(1, 2, 3);
   await site.pass(16 * DAY, 2 * HOUR);
   await site.pass(5 * HOUR + 45 * MINUTE, 5 * MINUTE);
@@ -154,7 +154,7 @@ it.for([
   [{ hours: 24, days: 0, weeks: 0 }, DAY],
   [{ hours: 0, days: 7, weeks: 0 }, 7 * DAY],
   [{ hours: 0, days: 0, weeks: 4 }, 28 * DAY],
-] as const)('reaches back as far as %j says, at every hour of the week', ([keep, spanMs]) => {
+] as const)('the retention %j always keeps a backup as old as it promises', ([keep, spanMs]) => {
   let kept: { name: string; createdAtUnixMs: number }[] = [];
   for (let now = START; now < START + 50 * DAY; now += HOUR) {
     kept.push({ name: String(now), createdAtUnixMs: now });
@@ -164,7 +164,7 @@ it.for([
   }
 });
 
-it('is not misled by a long pause or a backup from the future', () => {
+it('retention expires the same backups after a long pause, or beside a backup from the future', () => {
   const at = (ms: number) => ({ name: String(ms), createdAtUnixMs: START + ms });
   const keep = { hours: 2, days: 2, weeks: 0 };
   const backups = [0, 1, 24, 25, 26, 27, 28, 29].map((hours) => at(hours * HOUR));
@@ -173,7 +173,7 @@ it('is not misled by a long pause or a backup from the future', () => {
   expect(expiredBackups([...backups, at(900 * DAY)], keep, START + 2 * DAY)).toEqual(expired);
 });
 
-it('keeps the newest three of each generation for a day, so that restores displace no earlier backup', () => {
+it('retention keeps the newest three of each generation for a day, so that restores displace no backup', () => {
   const at = (minute: number, generationId: string) => ({
     name: String(minute),
     createdAtUnixMs: START + minute * MINUTE,
@@ -191,7 +191,7 @@ it('keeps the newest three of each generation for a day, so that restores displa
   expect(expiredBackups([...backups, ...nextDay], keep, START + 2 * DAY).size).toBe(backups.length);
 });
 
-it('sends a backup at once when new settings have fixed the destination', async () => {
+it('a backup is uploaded at once when new settings have fixed the destination', async () => {
   const site = await new Site(6 * HOUR).start(...VOTERS);
   site.isStoreUp = false;
   await site.pass(20 * MINUTE);
@@ -204,7 +204,7 @@ it('sends a backup at once when new settings have fixed the destination', async 
   }
 });
 
-it('takes one more backup if the log asks for it, also in a new cluster', async () => {
+it('one more backup is taken if the archiver asks for it, also in a new cluster', async () => {
   const site = await new Site(6 * HOUR).start(...VOTERS);
   const ask = async (wantedAfterUnixMs: number) => {
     site.policy.wantedAfterUnixMs = wantedAfterUnixMs;
@@ -217,7 +217,7 @@ it('takes one more backup if the log asks for it, also in a new cluster', async 
   expect(sentUnixMs()).toBe(site.taken.at(-1)?.createdAtUnixMs);
 });
 
-it('makes room from the oldest on, but never with the last good one', async () => {
+it('a full disk deletes the oldest backups first, but never the last good one', async () => {
   const site = await new Site(HOUR).start(1, 2, 3);
   for (const host of site.hosts) host.roomBytes = 3 * SIZE;
   await site.pass(5.5 * HOUR);
@@ -232,7 +232,7 @@ it('makes room from the oldest on, but never with the last good one', async () =
   expect([site.trouble, site.holders(site.taken.at(-1) as BackupMetadata)]).toEqual([null, [1, 3]]);
 });
 
-it('calls a backup overdue without a quorum, and takes one when it is back', async () => {
+it('a backup becomes overdue without a quorum, and is taken when the quorum is back', async () => {
   const site = await new Site(HOUR).start(1, 2, 3);
   await site.pass(1.5 * HOUR);
   site.host(1).keeper = site.host(3).keeper = null;
@@ -244,7 +244,7 @@ it('calls a backup overdue without a quorum, and takes one when it is back', asy
   expect([site.trouble, site.taken.length]).toEqual([null, 3]);
 });
 
-it('encrypts as soon as that is wanted, and leaves out a node with earlier settings', async () => {
+it('an encrypted backup is taken as soon as a key is set, and not by a node with earlier settings', async () => {
   const site = await new Site(DAY).start(1, 2, 3);
   await site.pass(HOUR);
   site.policy.recipients = ['age1'];
@@ -256,7 +256,7 @@ it('encrypts as soon as that is wanted, and leaves out a node with earlier setti
   ]);
 });
 
-it('lets nothing expire on a node that is alone, because its settings may be outdated', async () => {
+it('no backup expires on a node that is alone, because its settings may be outdated', async () => {
   const site = await new Site(HOUR).start(1, 2, 3);
   await site.pass(6.5 * HOUR);
   site.host(1).keeper = site.host(3).keeper = null;
@@ -267,7 +267,7 @@ it('lets nothing expire on a node that is alone, because its settings may be out
   expect(site.host(2).files).toHaveLength(3);
 });
 
-it('gives older backups a second host again after a node was replaced', async () => {
+it('older backups are copied to a second host again after a node was replaced', async () => {
   const site = await new Site(HOUR).start(1, 2, 3);
   await site.pass(3.5 * HOUR);
   site.host(2).files = [];
@@ -275,7 +275,7 @@ it('gives older backups a second host again after a node was replaced', async ()
   expect(site.taken.map((note) => site.holders(note).length)).toEqual([2, 2, 2, 2]);
 });
 
-it.each([1, 2, 3])('a day with flapping links, restarts and a failing store, seed %i', async (seed) => {
+it.each([1, 2, 3])('backups and retention hold through a day of link, node and store faults, seed %i', async (seed) => {
   const random = new Random(seed);
   const site = await new Site(30 * MINUTE, { hours: 6, days: 7, weeks: 0 }).start(1, 2, 3);
   const outages = [5, 16].map((hour) => START + hour * HOUR + random.integer(0, 59) * MINUTE);
@@ -308,7 +308,7 @@ it.each([1, 2, 3])('a day with flapping links, restarts and a failing store, see
   expect(kept.filter((note) => site.holders(note).length < 2)).toEqual([]);
 });
 
-it('tells all nodes that a backup has stayed on its host, until one has left it', async () => {
+it("all nodes report that a backup has stayed on its host's own disk, until one is stored elsewhere", async () => {
   const site = await new Site(HOUR).start(...VOTERS);
   const reported = () => site.hosts.map(({ keeper }) => keeper?.report().ownDiskOf);
   site.isMounted = false;
@@ -320,14 +320,14 @@ it('tells all nodes that a backup has stayed on its host, until one has left it'
   expect(reported()).toEqual([undefined, undefined, undefined]);
 });
 
-it('does not count a backup at the former destination as sent after the settings have changed', async () => {
+it('a backup at the former destination does not count as sent after the settings have changed', async () => {
   const site = await new Site(6 * HOUR).start(1, 2, 3);
   await site.pass(20 * MINUTE);
   const sent = (revision: number) => site.host(2).keeper?.sentUnixMs(revision);
   expect([sent(1), sent(2)]).toEqual([site.taken[0]?.createdAtUnixMs, 0]);
 });
 
-it('deletes no unfinished files while it takes a backup on request', async () => {
+it('no unfinished files are deleted while a requested backup is being taken', async () => {
   const host = (await new Site(6 * HOUR).start(1, 2, 3)).host(2);
   let listingsMeanwhile: number | undefined;
   host.onTake = () => {
@@ -343,7 +343,7 @@ it('deletes no unfinished files while it takes a backup on request', async () =>
 it.for([
   ['keeps counting a backup for the current key', 'age1current', 1],
   ['replaces a backup for a former key', 'age1former', 2],
-] as const)('%s', async ([, recipient, taken]) => {
+] as const)('the scheduler %s', async ([, recipient, taken]) => {
   const site = await new Site(6 * HOUR).start(1, 2, 3);
   site.policy.recipients = ['age1current'];
   await site.pass(20 * MINUTE);

@@ -51,8 +51,8 @@ async function backUp(store: BackupStorage, slot: number, generationId = CLUSTER
 describe.for([
   { kind: 'a folder', open: async (): Promise<BackupStorage> => new FolderBackupStorage(folder()) },
   { kind: 'S3', open: bucket },
-])('in $kind', ({ open }) => {
-  it('finds the end of the pieces that lead to the newest backup or continue it', async () => {
+])('a segment job in $kind', ({ open }) => {
+  it('finds the end of the segments that lead to the newest backup or continue it', async () => {
     const store = await open();
     const slots = async (generationId = CLUSTER) => {
       const { backup, log } = await findArchiveExtent(store, { generationId, sinceUnixMs: 0 });
@@ -71,7 +71,7 @@ describe.for([
     expect((await store.names()).filter((name) => name.includes('piece'))).toEqual([]);
   });
 
-  it('deletes only its own pieces, and none that the oldest backup needs', async () => {
+  it('deletes only its own segments, and none that the oldest backup needs', async () => {
     const store = await open();
     const earlier = { generationId: `${CLUSTER}/2/5` };
     const gone = [nameOf(1, 2, earlier), nameOf(3, 20), `${nameOf(3, 19)}.0123abcd.part`];
@@ -84,7 +84,7 @@ describe.for([
     expect(await store.namesIn('c-other001.log')).toEqual([foreign]);
   });
 
-  it('leaves nothing of a piece whose node dies', async () => {
+  it('leaves no file of a segment whose node dies during the upload', async () => {
     const store = await open();
     await expect(
       putArchivedSegment(store, { name: nameOf(1, 2), sender }, readToEndMarker([Buffer.from('3\nabc')])),
@@ -99,7 +99,7 @@ describe.for([
     expect(await listArchivedSegments(store, { clusterId: CLUSTER, withSizes: true })).toBe(`${name} 5\n`);
   });
 
-  it('reads many pieces in order, up to the first that is missing', async () => {
+  it('reads many segments in order, up to the first that is missing', async () => {
     const store = await open();
     const names = Array.from({ length: 20 }, (_, at) => nameOf(1, at + 1));
     for (const name of names) await putArchivedSegment(store, { name, sender }, [Buffer.from(name)]);
@@ -113,7 +113,7 @@ describe.for([
   });
 });
 
-it("keeps another generation's segment that only a clock's skew may date before the oldest backup", async () => {
+it("pruning keeps another generation's segment that is older than the oldest backup only by clock skew", async () => {
   const store = new FolderBackupStorage(folder());
   const oldest = await backUp(store, 20);
   const endingBefore = (ms: number) =>
@@ -124,13 +124,13 @@ it("keeps another generation's segment that only a clock's skew may date before 
   expect(await store.namesIn(FOLDER)).toEqual([kept]);
 });
 
-it('sends a piece of unknown size to S3 in parts', async () => {
+it('a segment of unknown size is sent to S3 in parts', async () => {
   const [store, large] = [await bucket(), Buffer.alloc(17 * 2 ** 20, 'piece')];
   await putArchivedSegment(store, { name: nameOf(1, 2), sender }, [large]);
   expect((await buffer(store.read(nameOf(1, 2)))).equals(large)).toBe(true);
 });
 
-it('deletes a piece that comes back changed', async () => {
+it('a segment that reads back changed is deleted', async () => {
   const store = new FolderBackupStorage(folder());
   store.read = () => Readable.from([Buffer.from('bites')]);
   await expect(putArchivedSegment(store, { name: nameOf(1, 2), sender }, bytes)).rejects.toThrow(
@@ -139,7 +139,7 @@ it('deletes a piece that comes back changed', async () => {
   expect(await store.namesIn(FOLDER)).toEqual([]);
 });
 
-it('writes no piece through a link, into a missing store, or into the space of the log', async () => {
+it("no segment is written through a link, into a missing destination, or into the log's space", async () => {
   const [path, elsewhere] = [folder(), folder()];
   const put = (store: BackupStorage) => putArchivedSegment(store, { name: nameOf(1, 2), sender }, bytes);
   await expect(put(new FolderBackupStorage(path, Number.MAX_VALUE))).rejects.toThrow('reserved for the log');
@@ -149,7 +149,7 @@ it('writes no piece through a link, into a missing store, or into the space of t
   expect([readdirSync(path), readdirSync(elsewhere)]).toEqual([[FOLDER], []]);
 });
 
-it('clears away an unfinished piece once a later one is there', async () => {
+it('an unfinished segment file is deleted once a later segment is stored', async () => {
   const path = folder();
   const kept = [nameOf(1, 3), `${nameOf(4, 5)}.0123abcd.part`];
   mkdirSync(join(path, FOLDER));

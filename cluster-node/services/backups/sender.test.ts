@@ -25,15 +25,15 @@ async function sendWithAnswer(answer: string, signal: AbortSignal) {
   );
 }
 
-it("returns the sender's result", async ({ signal }) => {
+it('sending a backup returns the result of the sender process', async ({ signal }) => {
   const sent = { printed: '', isOnOwnDisk: true };
   expect(await sendWithAnswer(JSON.stringify(sent), signal)).toEqual(sent);
 });
 
-it('does not count a backup as sent if the sender reports a failure', async ({ signal }) => {
+it('sending a backup fails if the sender process reports a failure', async ({ signal }) => {
   await expect(sendWithAnswer('{"reason":"the share is full"}', signal)).rejects.toThrow('the share is full');
 });
 
-it('does not count a backup as sent if the sender ends without an answer', async ({ signal }) => {
+it('sending a backup fails if the sender process ends without an answer', async ({ signal }) => {
   await expect(sendWithAnswer('', signal)).rejects.toThrow('does not work (no response)');
 });

@@ -20,7 +20,7 @@ function source() {
   return { node, start };
 }
 
-test('a restarted source waits until its standby calls', () => {
+test('a restarted source delays its uploads until its standby calls', () => {
   const { node, start } = source();
   const waits = start();
   expect(waits()).toBe(true);

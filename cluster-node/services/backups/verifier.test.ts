@@ -95,7 +95,7 @@ const BROKEN = {
 } as const;
 
 it.for([0, 60_000, -60_000])(
-  'has each file checked once, by the other follower, with clocks %i ms apart',
+  'each uploaded file is verified once, by the other follower, with clocks %i ms apart',
   async (skewMs) => {
     const site = await new Site(shared(), skewMs).write(2);
     expect(site.checks.splice(0).sort((a, b) => a - b)).toEqual([1, 2, 3]);
@@ -104,7 +104,7 @@ it.for([0, 60_000, -60_000])(
   },
 );
 
-it('verifies nothing on local disks, and reports that until a share is mounted', async () => {
+it('a destination on local disks is not verified, and is reported until a share is mounted', async () => {
   const site = await new Site(['a', 'b', 'c']).write(2);
   expect([site.verifiedSlot, site.trouble]).toEqual([null, undefined]);
   await site.pass(120);
@@ -115,13 +115,13 @@ it('verifies nothing on local disks, and reports that until a share is mounted',
   expect([site.verifiedSlot, site.trouble]).toEqual([2, undefined]);
 });
 
-it('keeps the recovery point of two hosts while it reports the third', async () => {
+it('the recovery point stays verified by two hosts while the third is reported as not seeing it', async () => {
   const site = await new Site(['share', 'share', 'own']).write(2);
   for (let second = 0; second < 200; second++) expect((await site.pass(1)).verifiedSlot).toBe(1);
   expect(site.trouble).toMatch(/^node-3 does not see/);
 });
 
-it('finds damage on an idle cluster within ten minutes, withdraws the recovery point and asks for a backup', async () => {
+it('damage on an idle cluster is found in ten minutes, voids the recovery point and prompts a backup', async () => {
   const site = await new Site(shared()).write(2);
   site.flaw = BROKEN;
   await site.pass(600);
@@ -131,7 +131,7 @@ it('finds damage on an idle cluster within ten minutes, withdraws the recovery p
   expect([site.verifiedSlot, site.trouble]).toEqual([2, undefined]);
 });
 
-it('asks for a backup newer than the last written file if that file is gone', async () => {
+it('the verifier asks for a backup newer than the last written file if that file is gone', async () => {
   const site = await new Site(['own']).write(1);
   const lost = { slot: 2, revision: 2, untilUnixMs: START + 10_000, historyId: CLUSTER };
   site.verifiers.get(1)?.onWritten(lost);
@@ -139,14 +139,14 @@ it('asks for a backup newer than the last written file if that file is gone', as
   expect([site.reading, site.verifiers.get(1)?.backupWantedAfterUnixMs]).toEqual([null, lost.untilUnixMs]);
 });
 
-it('reports a destination that cannot be read, and withdraws the recovery point', async () => {
+it('the verifier reports a destination that cannot be read, and withdraws the recovery point', async () => {
   const site = await new Site(shared()).write(2);
   site.flaw = { kind: 'unreadable', reason: 'permission denied' };
   await site.pass(900);
   expect([site.reading, site.trouble]).toEqual([null, expect.stringContaining('permission denied')]);
 });
 
-it('asks for ever fewer backups if they do not help', async () => {
+it('the verifier asks for backups less and less often if they do not repair the chain', async () => {
   const site = await new Site(['own']).write(1);
   expect(site.reading).toMatchObject({ isSecondHost: false });
   const wanted = new Set<number | undefined>();
@@ -172,7 +172,7 @@ async function forked() {
   return { site, beginHistory, report: () => site.verifiers.get(3)?.report() };
 }
 
-it('verifies no discarded history, and tells of the fork for a while after a backup has begun a shorter one', async () => {
+it('a discarded history is not verified, and the fork is reported for a while after a new backup', async () => {
   const { site, beginHistory, report } = await forked();
   expect([site.reading, report()?.problem?.kind]).toEqual([null, 'forked']);
   expect(site.verifiers.get(1)?.backupWantedAfterUnixMs).toBe(START);
@@ -184,7 +184,7 @@ it('verifies no discarded history, and tells of the fork for a while after a bac
   expect(report()?.forkNotice).toBeUndefined();
 });
 
-it('ends the notice of a fork when the operator tests the backups', async () => {
+it('the verifier ends the notice of a fork when the operator tests the backups', async () => {
   const { site, beginHistory, report } = await forked();
   await beginHistory();
   const dismissed = site.verifiers.get(1)?.noticeToDismiss();
@@ -194,20 +194,20 @@ it('ends the notice of a fork when the operator tests the backups', async () => 
   expect([site.verifiedSlot, site.trouble, report()?.forkNotice]).toEqual([5, undefined, undefined]);
 });
 
-it('replaces an archive without checksums', async () => {
+it('the verifier asks for a new backup if the archive has no checksums', async () => {
   const site = new Site(shared());
   site.isJoined = false;
   await site.write(2);
   expect([site.verifiedSlot, site.verifiers.get(3)?.backupWantedAfterUnixMs]).toEqual([null, START]);
 });
 
-it('verifies a chain that is too old for a comparison only if its start was verified before', async () => {
+it('a chain that is too old for a comparison is verified only if its start was verified before', async () => {
   const [known, foreign] = [await new Site(shared()).write(2), new Site(shared())];
   known.comparison = foreign.comparison = 'unknown';
   expect([(await known.write(2)).verifiedSlot, (await foreign.write(2)).verifiedSlot]).toEqual([2, null]);
 });
 
-it('neither verifies nor blames the destination while the nodes cannot compare it with their log', async () => {
+it('the destination is neither verified nor blamed while the nodes cannot compare it with their log', async () => {
   const site = new Site(shared());
   site.comparison = null;
   await (await site.write(2)).pass(200);
@@ -216,7 +216,7 @@ it('neither verifies nor blames the destination while the nodes cannot compare i
   expect((await site.pass(10)).verifiedSlot).toBe(1);
 });
 
-it('has every node check on request', async () => {
+it('a requested verification makes every node check the destination', async () => {
   const site = await new Site(shared()).write(2);
   site.disks[0] = 'own';
   const answer = site.verifiers.get(2)?.request();
@@ -225,7 +225,7 @@ it('has every node check on request', async () => {
   expect(answer?.()).toMatchObject([{ kind: 'notShared' }]);
 });
 
-it('waits for the state of a node that has just connected, but not for ever', async () => {
+it('the verifier waits for the state of a node that has just connected, but not for ever', async () => {
   const site = new Site(shared());
   site.verifiers.delete(1);
   await site.write(2);
@@ -234,7 +234,7 @@ it('waits for the state of a node that has just connected, but not for ever', as
   expect(site.verifiedSlot).toBe(1);
 });
 
-it('tells all nodes that a member exports the share, until that member finds otherwise', async () => {
+it('all nodes report that a member exports the share, until that member finds otherwise', async () => {
   const site = new Site(shared());
   site.exporter = 1;
   await (await site.write(2)).pass(120);
@@ -244,7 +244,7 @@ it('tells all nodes that a member exports the share, until that member finds oth
   expect([site.verifiers.get(3)?.report().ownDiskOf, site.trouble]).toEqual([undefined, undefined]);
 });
 
-it("keeps reporting that a member exports the share after another member's check", async () => {
+it("the report that a member exports the share stays after another member's check", async () => {
   const site = new Site(shared());
   site.exporter = 1;
   await (await site.write(2)).pass(100);
@@ -253,7 +253,7 @@ it("keeps reporting that a member exports the share after another member's check
   expect([site.checks, site.verifiers.get(3)?.report().ownDiskOf]).toEqual([[3], 1]);
 });
 
-it('reports outdated files only if a new backup has not helped', async () => {
+it('outdated files in the destination are reported only if a new backup has not helped', async () => {
   const site = new Site(shared());
   site.flaw = { ...BROKEN, kind: 'outdated' };
   expect((await (await site.write(2)).pass(300)).trouble).toBeUndefined();
@@ -264,7 +264,7 @@ it('reports outdated files only if a new backup has not helped', async () => {
 it.for([
   [null, 1],
   [{ kind: 'unreadable', reason: 'there is no such directory' }, null],
-] as const)('checks again as soon as an upload fails, and finds %j', async ([flaw, verifiedSlot]) => {
+] as const)('a failed upload triggers a new check at once, which finds %j', async ([flaw, verifiedSlot]) => {
   const site = await new Site(shared()).write(2);
   site.flaw = flaw;
   site.verifiers.get(2)?.onWriteFailed();

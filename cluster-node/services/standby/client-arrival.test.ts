@@ -54,7 +54,7 @@ function promote(): void {
   pass(1);
 }
 
-it('all nodes wait from the promotion on if the source had clients, until one node serves a client', () => {
+it("after a promotion all nodes wait for the source's clients, until one node serves a client", () => {
   nodes[0].arrival.expectClients(true);
   expect(pass(60)).toEqual([null, null, null]);
   promote();
@@ -63,7 +63,7 @@ it('all nodes wait from the promotion on if the source had clients, until one no
   expect(pass(1)).toEqual([null, null, null]);
 });
 
-it('no node waits if the clients had left the source, even one that has missed that', () => {
+it('no node waits for clients that had left the source, even a node that missed their leaving', () => {
   nodes[0].arrival.expectClients(true);
   nodes[2].isAway = true;
   nodes[1].arrival.expectClients(false);
@@ -99,7 +99,7 @@ it('a restart of all nodes neither ends the wait nor begins it again after a cli
   expect(pass(5)).toEqual([null, null, null]);
 });
 
-it('a call that was answered before the promotion is no arrival', () => {
+it("a call that was answered before the promotion does not count as a client's arrival", () => {
   nodes[0].arrival.expectClients(true);
   nodes[0].usedAtMs = nowMs;
   pass(1);

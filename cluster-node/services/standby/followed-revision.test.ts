@@ -42,19 +42,19 @@ const copied = (chunks: Iterable<Uint8Array>) => Array.from(chunks, (chunk) => B
 const deletion = (key: string) => ({ ...put(key), isDeletion: true });
 const keysUpTo = (count: number, suffix = '') => Array.from({ length: count }, (_, at) => `${1e6 + at}${suffix}`);
 
-it('applies a revision once, and only as the next one', () => {
+it('a standby applies a revision once, and only as the next one', () => {
   const machine = newStandby();
   const outcomes = [3, 2, 2].map((revision) => follow(machine, [put('a'), put('b')], revision).outcome);
   expect([outcomes, machine.revision, machine.keyCount]).toEqual([['outdated', 'applied', 'outdated'], 2, 2]);
 });
 
-it.each([[put('a', 5n)], [deletion('missing')]])('changes nothing if the source had other keys', (change) => {
+it.each([[put('a', 5n)], [deletion('missing')]])('a revision that does not fit the keys changes nothing', (change) => {
   const machine = newStandby();
   follow(machine, [put('a')]);
   expect([follow(machine, [put('b'), change]).outcome, machine.revision, machine.keyCount]).toEqual(['differs', 2, 1]);
 });
 
-it('logs the deletion of a large prefix as ranges, which spare the keys between them', () => {
+it('a standby logs the deletion of a large prefix as ranges, which spare the keys between them', () => {
   const machine = newStandby();
   const keys = keysUpTo(5000);
   follow(
@@ -66,7 +66,7 @@ it('logs the deletion of a large prefix as ranges, which spare the keys between 
   expect(bytes).toBeLessThan(500);
 });
 
-it('logs the end of a lease whose scattered keys do not fit into one command', () => {
+it('a standby logs the end of a lease whose scattered keys do not fit into one command', () => {
   const machine = newStandby();
   const keys = keysUpTo(4000).map((key, index) => key + 'x'.repeat(6000 * (index % 2)));
   for (let at = 0; at < keys.length; at += 500)
@@ -79,14 +79,14 @@ it('logs the end of a lease whose scattered keys do not fit into one command', (
   expect([follow(machine, ending).outcome, machine.keyCount]).toEqual(['applied', 2000]);
 });
 
-it('logs the deletion of very long keys as one range', () => {
+it('a standby logs the deletion of very long keys as one range', () => {
   const machine = newStandby();
   const keys = keysUpTo(70, 'x'.repeat(1e6));
   for (const key of keys) follow(machine, [put(key)]);
   expect([follow(machine, keys.map(deletion)).outcome, machine.keyCount]).toEqual(['applied', 0]);
 });
 
-it('logs puts that keep large values without those values', () => {
+it('a standby logs puts that keep large values without those values', () => {
   const machine = newStandby();
   const [keys, value] = [keysUpTo(20), 'x'.repeat(1e6)];
   for (const key of keys) follow(machine, [put(key, 1n, { value })]);
@@ -102,7 +102,7 @@ it('logs puts that keep large values without those values', () => {
 });
 
 it.each([3, 3000])(
-  'follows a transaction that deletes %i keys, and puts keys among them before and afterwards',
+  'a standby follows a transaction that deletes %i keys, and puts keys among them before and afterwards',
   (count) => {
     const machine = newStandby();
     const keys = keysUpTo(count);
@@ -118,7 +118,7 @@ it.each([3, 3000])(
   },
 );
 
-it("keeps the order of one revision's changes to a key, also in a snapshot and in etcd's database", async () => {
+it("a standby keeps the order of one revision's changes to a key, also in snapshots and exports", async () => {
   const machine = newStandby();
   follow(machine, [put('a'), put('b')]);
   follow(machine, [deletion('a'), put('a'), deletion('b'), put('b'), deletion('b')]);
@@ -143,7 +143,7 @@ it("keeps the order of one revision's changes to a key, also in a snapshot and i
   }
 });
 
-it('measures the largest request in compacted keys and in the history, without values that stay as they are', () => {
+it('a standby measures the largest request in compacted keys and history, without unchanged values', () => {
   const [machine, meter] = [newStandby(), new RequestMeter()];
   const measured = () => {
     for (let step = 0; step < 5; step++) meter.step(machine);
@@ -166,7 +166,7 @@ it('measures the largest request in compacted keys and in the history, without v
   expect(measured()).toEqual({ requestBytes: 1500, txnOps: 3 });
 });
 
-it('stays a standby in a snapshot, and refuses a put', async () => {
+it('a standby that is restored from a snapshot is still a standby, and refuses a put', async () => {
   const machine = newStandby();
   follow(machine, [put('a', 1n, { lease: 9n })]);
   const restored = await KeyValueMachine.restore(copied(machine.snapshot().chunks()));

@@ -28,7 +28,7 @@ function standbyNode() {
   return { world, start, monitor: start() };
 }
 
-test('a node refuses a write to the destination if the source has changed since the last comparison, or is silent', async () => {
+test('a standby refuses an upload if its source is silent or has changed since the last comparison', async () => {
   const { world, monitor } = standbyNode();
   await monitor.confirm(1);
   await expect(monitor.confirm(0), 'a job with older duties').rejects.toThrow('cannot confirm');
@@ -47,7 +47,7 @@ test("a former address in the source's certificate is no difference, but a missi
   await expect(monitor.confirm(1)).rejects.toThrow("source's settings");
 });
 
-test('nodes of the source that have missed a change do not count, even if they are the most', async () => {
+test('source nodes that have missed a change are ignored, even if they are the majority', async () => {
   const { world, monitor } = standbyNode();
   world.answers = [summary(), summary({ backups: 'b' }, { dutiesRevision: 2 }), summary()];
   await monitor.compare();
@@ -70,7 +70,7 @@ test('a restarted node whose source is lost stays out of date until it has what 
   expect(restarted.report().outdated).toEqual([]);
 });
 
-test("a node that cannot verify the source's certificate lacks its CA, until a console changes the node's CA", async () => {
+test("a node that cannot verify the source's certificate reports outdated CAs, until its CA changes", async () => {
   const { world, monitor } = standbyNode();
   world.answers = ['untrusted', null];
   await monitor.compare();
@@ -79,7 +79,7 @@ test("a node that cannot verify the source's certificate lacks its CA, until a c
   expect(monitor.report().outdated).toEqual([]);
 });
 
-test("a node lacks a name of the source's certificates, unless that is its own address", async () => {
+test("a name in the source's certificates makes a standby outdated, unless it is its own address", async () => {
   const { world, monitor } = standbyNode();
   world.answers = [summary({}, { tlsSans: ['db4'] })];
   expect(await monitor.compare()).not.toBeNull();

@@ -37,7 +37,7 @@ const chunksOf = (bytes: Buffer, size: number) =>
   Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) => bytes.subarray(at * size, (at + 1) * size));
 
 it.each([1, 2, 3, 7, 100, 1e6])(
-  'yields each event once, and the end of each response, from chunks of %i bytes',
+  'the source watch yields each event once, and the end of each response, from chunks of %i bytes',
   async (size) => {
     const bytes = Buffer.concat([framed([2, 3]), framedGrpcMessage(Buffer.of()), framed([4, 4], true), framed([4, 5])]);
     const { read, askedForFragments } = sourceWith(chunksOf(bytes, size));
@@ -45,14 +45,14 @@ it.each([1, 2, 3, 7, 100, 1e6])(
   },
 );
 
-it('yields the first events of a response before its end, and throws if that never comes', async () => {
+it('the source watch yields the first events of a response early, and throws if it is cut off', async () => {
   const { watch } = sourceWith([framed([2, 3, 4]).subarray(0, -1)]);
   const responses = watch(2)[Symbol.asyncIterator]();
   expect((await responses.next()).value).toMatchObject({ fragment: true, events: [{}, {}] });
   await expect(responses.next()).rejects.toThrow('cut off');
 });
 
-it('asks for fragments after a response was too large to send, and only until it has caught up', async () => {
+it('the source watch asks for fragments after an oversized response, until it has caught up', async () => {
   const tooLarge = new SourceCallError('too large', grpcCode.resourceExhausted);
   const { read, askedForFragments } = sourceWith(tooLarge, [framed([8]), framed([9], true), framed([9]), framed([10])]);
   await expect(read()).rejects.toBe(tooLarge);

@@ -6,7 +6,7 @@ const key = Buffer.from('k');
 const small = PutRequest.create({ key, value: Buffer.from('v') });
 const smallBytes = [0x0a, 1, 0x6b, 0x12, 1, 0x76];
 
-test('each message has memory of its own, whatever came before', () => {
+test('each encoded message has its own memory, which later messages do not overwrite', () => {
   const first = encodeProtobufMessage(PutRequest, small);
   const large = encodeProtobufMessage(PutRequest, PutRequest.create({ key, value: new Uint8Array(1 << 20) }));
   const last = encodeProtobufMessage(PutRequest, small, Uint8Array.of(9, 8));

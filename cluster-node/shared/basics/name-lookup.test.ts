@@ -23,14 +23,14 @@ function resolver() {
   return { server, within };
 }
 
-test('attempts that give up early share one slow lookup, and the next one gets its answer', async () => {
+test('connection attempts that time out share one slow DNS lookup, and the next gets its answer', async () => {
   const { server, within } = resolver();
   expect([await within(2000), await within(2000), await within(2000)]).toEqual(['pending', 'pending', '192.0.2.1']);
   expect(server.asked).toBe(1);
   expect(await within(250)).toBe('192.0.2.1');
 });
 
-test('a prompt resolver always decides, and a failure or a minute ends the use of an answer', async () => {
+test('a prompt DNS answer overrides the cache, and a failure or a minute ends the cached answer', async () => {
   const { server, within } = resolver();
   await within(5000);
   Object.assign(server, { delayMs: 10, address: '192.0.2.2' });
@@ -43,7 +43,7 @@ test('a prompt resolver always decides, and a failure or a minute ends the use o
   expect(await within(4000)).toBe('pending');
 });
 
-test('the time to connect begins after the lookup, and a lookup that hangs ends too', async () => {
+test('the connect timeout begins after the DNS lookup, and a lookup that hangs times out too', async () => {
   const ends: boolean[] = [];
   const [slow, hung] = [0, 1].map(() => Object.assign(new EventEmitter(), { connecting: true }));
   for (const socket of [slow, hung])

@@ -16,7 +16,7 @@ test.each([
   ['with gaps', (at: number) => at * 7 + 2 ** 33],
   ['that all fall on the same place', (at: number) => at * 2 ** 32],
   ['without any order', (at: number) => Math.imul(at, 0x85ebca6b) >>> 0],
-])('keys %s: it holds what a Map holds', (_, keyAt) => {
+])('a NumberMap with keys %s holds what a Map holds', (_, keyAt) => {
   const random = randomOf(7);
   const map = new NumberMap<string>();
   const reference = new Map<number, string>();
@@ -49,7 +49,7 @@ test.each([
   expect(map.values()).toEqual(inOrder.map(([, value]) => value));
 });
 
-test('values may be taken out while they are gone through', () => {
+test('entries of a NumberMap may be deleted during an iteration', () => {
   const map = new NumberMap<number>();
   for (let key = 0; key < 5000; key++) map.set(key, key);
   for (const value of map.values()) if (value % 3 !== 0) map.delete(value);

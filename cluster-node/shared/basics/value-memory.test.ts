@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { allocateLogValue } from './value-memory.ts';
 
-test('values have memory of their own within pieces that they share', () => {
+test('small log values share buffers without overlapping, and a large value has its own buffer', () => {
   const values = Array.from({ length: 1000 }, (_, number) => allocateLogValue(number % 300).fill(number));
   for (const [number, value] of values.entries())
     expect(Buffer.compare(value, Buffer.alloc(number % 300, number)), `value ${number}`).toBe(0);

@@ -13,6 +13,6 @@ it('a file for a post-quantum key and an X25519 key opens with either secret key
   }
 });
 
-it('without a public key, no file is written that nobody could open', async () => {
+it('encryption without a public key is refused', async () => {
   await expect((await createAgeEncrypter([])).encrypt('orders')).rejects.toThrow('no recipients');
 });

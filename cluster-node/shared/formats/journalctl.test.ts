@@ -4,7 +4,7 @@ import { parseJournalRecord } from './journalctl.ts';
 const place = { __CURSOR: 's=1;i=2', __REALTIME_TIMESTAMP: '1800000000123456' };
 const read = (fields: object) => parseJournalRecord(JSON.stringify({ ...place, PRIORITY: '4', ...fields }));
 
-it('reads a record', () => {
+it('a journalctl record is parsed into position, time, level, line and identifier', () => {
   expect(read({ MESSAGE: 'it is hot', SYSLOG_IDENTIFIER: 'kernel' })).toEqual({
     position: 's=1;i=2',
     atUnixMs: 1_800_000_000_123,
@@ -14,7 +14,7 @@ it('reads a record', () => {
   });
 });
 
-it('reads fields that are no text, were given twice, or are too long', () => {
+it('journalctl fields that are binary, repeated or too long are still parsed', () => {
   const bytes = [...Buffer.from('\u001b[1mé')];
   expect(read({ MESSAGE: bytes, SYSLOG_IDENTIFIER: bytes })).toMatchObject({
     line: '\u001b[1mé',
@@ -29,7 +29,7 @@ it('reads fields that are no text, were given twice, or are too long', () => {
   });
 });
 
-it('shows a record as it came where it is not as expected', () => {
+it('an unexpected journalctl record is shown as raw text', () => {
   const record = { ...place, PRIORITY: 'hot', MESSAGE: 'it is' };
   const text = JSON.stringify(record);
   expect(parseJournalRecord(text)).toEqual({

@@ -13,9 +13,9 @@ test.for<[string, string, boolean | null]>([
   ['b true\nas 0\nas 1 "CORP\\\\ops"\n', 'CORP\\ops', false],
   ['b true\n', 'ops', null],
   ['', 'ops', null],
-])('%j for %s: %s', ([answer, user, kills]) => expect(logindKillsAtLogout(answer, user)).toBe(kills));
+])('logind %j kills for %s: %s', ([answer, user, kills]) => expect(logindKillsAtLogout(answer, user)).toBe(kills));
 
-test('only a session is ended', () => {
+test('only a process in a session scope counts as being in a logind session', () => {
   expect(isInLogindSession('1:name=systemd:/user.slice/user-1000.slice/session-c4.scope\n0::/\n')).toBe(true);
   expect(isInLogindSession('0::/user.slice/user-1000.slice/user@1000.service/app.slice/synod-n-1.service\n')).toBe(
     false,

@@ -33,7 +33,7 @@ function flawOf(bytes: Uint8Array, named: ArchivedSegment = segment) {
   }
 }
 
-it.each([1, 3, 7, 50, 1000])('reads what was written, in chunks of %i bytes', (every) => {
+it.each([1, 3, 7, 50, 1000])('an archived segment reads back unchanged, in chunks of %i bytes', (every) => {
   const reader = new ArchivedSegmentReader(segment);
   const found = split(whole, every).flatMap((chunk) => reader.add(chunk));
   expect(found.map(({ slot, value }) => [slot, [...value]])).toEqual(
@@ -42,7 +42,7 @@ it.each([1, 3, 7, 50, 1000])('reads what was written, in chunks of %i bytes', (e
   expect(reader.end()).toEqual(head);
 });
 
-it('refuses every cut, every changed byte, and bytes after the end', () => {
+it('a segment is refused if it is truncated, has any changed byte, or has trailing bytes', () => {
   for (let at = 0; at < whole.length; at++) {
     expect(flawOf(whole.subarray(0, at))).toBe('cut');
     expect(flawOf(whole.map((byte, index) => (index === at ? byte ^ 4 : byte)))).not.toBeNull();
@@ -50,13 +50,13 @@ it('refuses every cut, every changed byte, and bytes after the end', () => {
   expect(flawOf(Buffer.concat([whole, Buffer.alloc(1)]))).toBe('damaged');
 });
 
-it('refuses zeros, and entries in another order or of another piece', () => {
+it('a segment is refused if its body is zeros, reordered entries, or entries of another segment', () => {
   const other = new ArchivedSegmentWriter({ ...head, checksum: 1 });
   const bodies = [Buffer.alloc(32), Buffer.from(writer.add(entries.toReversed())), other.add(entries)];
   for (const body of bodies) expect(flawOf(Buffer.concat([writer.start, body]))).toBe('damaged');
 });
 
-it('refuses a piece that is not what its name says', () => {
+it('a segment whose content does not match its name is refused', () => {
   const names = [{ generationId: 'c-other001/2/17' }, { generationId: 'c-test0001/2/18' }, { untilUnixMs: 1 }];
   expect(names.map((one) => flawOf(whole, { ...segment, ...one }))).toEqual([
     'otherCluster',
@@ -66,7 +66,7 @@ it('refuses a piece that is not what its name says', () => {
   expect(flawOf(Buffer.from('a letter that somebody has put here'))).toBe('notASegment');
 });
 
-it('reads the names that it gives, and no others', () => {
+it('segment names parse back to their fields, and other names are not taken for segments', () => {
   for (const one of [segment, { ...segment, generationId: 'c-test0001', lastSlot: 4 }])
     for (const isEncrypted of [true, false]) {
       const name = archivedSegmentName(one, { isEncrypted });
@@ -76,7 +76,7 @@ it('reads the names that it gives, and no others', () => {
     }
 });
 
-it.each([1, 5, 1000])('finds the files of a stream, in chunks of %i bytes', (every) => {
+it.each([1, 5, 1000])('a stream of several files is split into its files, in chunks of %i bytes', (every) => {
   const stream = Buffer.concat([
     fileStreamPartHeader(whole.length),
     whole,

@@ -5,7 +5,7 @@ import { ArchivedSegmentWriter } from './segment-format.ts';
 import { parseSegmentListing } from './segment-listing.ts';
 
 it.each([false, true])(
-  'accepts the smallest possible segment, and no shorter file (encrypted: %s)',
+  'a listing accepts the smallest possible segment, and no shorter file (encrypted: %s)',
   async (isEncrypted) => {
     const head = { generationId: 'c-test0001', firstSlot: 1, lastSlot: 1, revision: 1, untilUnixMs: 5, checksum: 0 };
     const [writer, encrypter] = [new ArchivedSegmentWriter(head), new Encrypter()];

@@ -45,16 +45,16 @@ function read(bytes: Buffer, chunkBytes: number) {
   return { pairs, isWhole: reader.isWhole };
 }
 
-it.each([7, 4096, 1 << 20])('reads the present value of each key, in pieces of %i bytes', (chunkBytes) => {
+it.each([7, 4096, 1 << 20])("each key's current value is read from a snapshot in chunks of %i bytes", (chunkBytes) => {
   const pairs = Object.entries({ again: '2', empty: '', large: LARGE });
   expect(read(Buffer.concat([file, Buffer.alloc(600)]), chunkBytes)).toEqual({ pairs, isWhole: true });
 });
 
-it('knows a snapshot that ends early', () => {
+it('the key reader reports a truncated snapshot as incomplete', () => {
   expect(read(file.subarray(0, -100), 4096).isWhole).toBe(false);
 });
 
-it('knows whether authentication is on', () => {
+it('the key reader reports whether a snapshot has authentication enabled', () => {
   const isOn = (bytes: Buffer) => {
     const reader = new SnapshotKeyReader(() => undefined);
     reader.add(bytes);

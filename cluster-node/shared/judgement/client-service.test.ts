@@ -22,8 +22,8 @@ function nodes(paths: Record<number, ProbePathState> = {}, reports: Record<numbe
 
 const allDropped = { 1: 'dropped', 2: 'dropped', 3: 'dropped' } as const;
 
-describe('probes', () => {
-  test('a closed port impairs, and all closed ports stop', () => {
+describe('client service, judged by probes,', () => {
+  test('is impaired by one closed port, and stopped if all ports are closed', () => {
     expect(judgeClientService(nodes({ 2: 'dropped' }))).toEqual({
       state: 'impaired',
       findings: [{ kind: 'dropped', memberSlots: [2], seenBy: [1, 3] }],
@@ -31,30 +31,30 @@ describe('probes', () => {
     expect(judgeClientService(nodes(allDropped)).state).toBe('stopped');
   });
 
-  test('it has not stopped while a connected client is served, or the console gets through', () => {
+  test('is not stopped while a connected client is served, or the console gets through', () => {
     expect(judgeClientService(nodes(allDropped, { 3: { servedMsAgo: 900 } })).state).toBe('impaired');
     expect(judgeClientService(nodes(allDropped), [{ memberSlot: 1, state: 'ok' }]).state).toBe('impaired');
   });
 
-  test('does not take a probe through SSH for an open port', () => {
+  test('does not count a probe through SSH as an open port', () => {
     const stateWith = (isThroughSsh: boolean) =>
       judgeClientService(nodes(allDropped), [{ memberSlot: 1, state: 'ok', isThroughSsh }]).state;
     expect([stateWith(false), stateWith(true)]).toEqual(['impaired', 'stopped']);
   });
 
-  test('paths that never worked, and those to nodes that are down, are no finding', () => {
+  test('ignores paths that never worked, and paths to nodes that are down', () => {
     expect(judgeClientService(nodes({ 1: 'notWatched', 2: 'notWatched', 3: 'notWatched' })).state).toBe('served');
     expect(judgeClientService(nodes({ 3: 'rejected' }).slice(0, 2)).state).toBe('served');
     expect(judgeClientService([])).toEqual({ state: 'served', findings: [] });
   });
 
-  test("a single node's call to itself does not outweigh the console's", () => {
+  test('is stopped if the console cannot reach a single node, although the node reaches itself', () => {
     const single = [{ memberSlot: 1, report: { ...quiet, probes: [{ memberSlot: 1, state: 'ok' as const }] } }];
     expect(judgeClientService(single, [{ memberSlot: 1, state: 'dropped' }]).state).toBe('stopped');
   });
 });
 
-describe('counted calls', () => {
+describe('client service, judged by counted calls,', () => {
   test.each<[string, Partial<ClientRefusal>, number | null, string]>([
     ['authentication was enabled under working clients', { wasServed: true }, 8100, 'stopped'],
     ['they were served a moment ago', { wasServed: true, forMs: 3500 }, 3600, 'impaired'],
@@ -80,12 +80,12 @@ describe('counted calls', () => {
     ['the node is overloaded beside working clients', { reason: 'overloaded' }, 10, 'impaired'],
     ['it has no connection left beside working clients', { reason: 'connectionLimit' }, 10, 'impaired'],
     ['it fails beside working clients', { reason: 'internal' }, 10, 'impaired'],
-  ])('%s', (_, change, servedMsAgo, state) => {
+  ])('gets the matching state when %s', (_, change, servedMsAgo, state) => {
     const refusal: ClientRefusal = { reason: 'unauthenticated', forMs: 8000, wasServed: false, ...change };
     expect(judgeClientService(nodes({}, { 1: { refusal }, 2: { servedMsAgo } })).state).toBe(state);
   });
 
-  test('refused puts and a stalled log count although probes and reads succeed', () => {
+  test('is impaired or stopped by refused puts or a stalled log, although reads succeed', () => {
     const full = { refusesPuts: true, servedMsAgo: 5 };
     expect(judgeClientService(nodes({}, { 1: full })).state).toBe('impaired');
     expect(judgeClientService(nodes({}, { 1: full, 2: full, 3: full })).state).toBe('stopped');
@@ -94,7 +94,7 @@ describe('counted calls', () => {
   });
 });
 
-test('a flight record is judged like the live reports', () => {
+test('client service is judged from a flight record as from the live reports', () => {
   const refusal: ClientRefusal = { reason: 'denied', forMs: 9000, wasServed: true };
   const live = nodes({ 3: 'expired' }, { 1: { refusal, servedMsAgo: 9100 }, 2: { refusesPuts: true } });
   const recorded = live.map(({ memberSlot, report }) => {
@@ -112,7 +112,7 @@ test('a flight record is judged like the live reports', () => {
   expect(judgeRecordedClientService(recorded)).toEqual(judgeClientService(live));
 });
 
-test('a record without a leader tells nothing of the clients', () => {
+test('a recorded sample without a leader does not count as stopped client service', () => {
   const stateOf = (figures: object | null) => {
     const sample = figures && recordedSampleSchema.parse({ atUnixMs: 0, spanMs: 1000, peers: [], ...figures });
     return judgeRecordedClientService([{ memberSlot: 1, sample }]).state;
@@ -121,7 +121,7 @@ test('a record without a leader tells nothing of the clients', () => {
   expect([stateOf({ believedLeader: 0, refusesPuts: 1 }), stateOf(null)]).toEqual(['served', 'served']);
 });
 
-test('nodes that refuse puts speak for silent ones only as a majority, and never for one that takes puts', () => {
+test('refused puts stop client service only at a majority of nodes, and only if no node accepts puts', () => {
   const stateOf = (...refuses: (boolean | null)[]) =>
     judgeClientService(
       refuses.map((refusesPuts, at) => ({
@@ -133,7 +133,7 @@ test('nodes that refuse puts speak for silent ones only as a majority, and never
   expect([stateOf(true, null), stateOf(true, true, false)]).toEqual(['impaired', 'impaired']);
 });
 
-test('what stops clients comes first, and a finding names each node once, in order', () => {
+test('findings that stop clients come first, and a finding names each node once, in order', () => {
   const reversed = nodes({ 1: 'dropped', 2: 'dropped' }, { 3: { stalledMs: 3000 } }).toReversed();
   expect(judgeClientService(reversed).findings).toEqual([
     { kind: 'stalled', memberSlots: [3], seenBy: [] },
@@ -141,12 +141,12 @@ test('what stops clients comes first, and a finding names each node once, in ord
   ]);
 });
 
-test('closed ports stop the cluster once no client was served for more than 5 s', () => {
+test('closed ports count as stopped service once no client was served for more than 5 s', () => {
   const stateAt = (servedMsAgo: number) => judgeClientService(nodes(allDropped, { 1: { servedMsAgo } })).state;
   expect([stateAt(5000), stateAt(5001)]).toEqual(['impaired', 'stopped']);
 });
 
-test('clients that were interrupted at one node have stopped, whatever another node refuses', () => {
+test('service is stopped if one node refuses clients that it had served, whatever another node refuses', () => {
   const refusal = (wasServed: boolean): ClientRefusal => ({ reason: 'denied', forMs: 8000, wasServed });
   const refusing = nodes({}, { 1: { refusal: refusal(true) }, 2: { refusal: refusal(false) } });
   expect(judgeClientService(refusing).state).toBe('stopped');

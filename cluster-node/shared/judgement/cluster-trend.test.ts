@@ -13,8 +13,8 @@ function after(times: readonly Partial<CommitLatencySample>[], trend = newTrend(
 const isSlowAfter = (...given: Parameters<typeof after>) => after(...given) !== null;
 const taking = (commitP99Ms: number, length = 1) => Array.from({ length }, () => ({ commitP99Ms }));
 
-describe('clients', () => {
-  it('were last served at the latest time that any moment has told', () => {
+describe('the time at which clients were last served', () => {
+  it('is the latest time that any sample has reported', () => {
     const trend = newTrend();
     after([{}], trend);
     expect(trend.clientAtUnixMs).toBeNull();
@@ -29,11 +29,11 @@ describe('commits', () => {
     [20, 99, false],
     [1, 50, true],
     [1, 49, false],
-  ])('that usually take %i ms and now %i: %j', (usualMs, nowMs, isSlow) => {
+  ])('that usually take %i ms and now take %i ms count as slow: %j', (usualMs, nowMs, isSlow) => {
     expect(isSlowAfter(taking(nowMs), newTrend(usualMs))).toEqual(isSlow);
   });
 
-  it('usually take the median of the last 600 samples with writes, of which it needs 10', () => {
+  it('have as their usual latency the median of the last 600 samples with writes, given at least 10', () => {
     const usualAfter = (...times: Partial<CommitLatencySample>[]) => {
       const trend = newTrend();
       after(times, trend);
@@ -46,19 +46,19 @@ describe('commits', () => {
     expect(isSlowAfter(taking(900))).toEqual(false);
   });
 
-  it('do not become usual in a slow spell, until it has lasted an hour', () => {
+  it('that are slow become the usual latency only after an hour', () => {
     expect(after(taking(90, 3601), newTrend(4))).toEqual({ worstMs: 90 });
     expect(isSlowAfter(taking(90, 3611), newTrend(4))).toEqual(true);
     expect(isSlowAfter(taking(90, 3612), newTrend(4))).toEqual(false);
   });
 
-  it('keep the worst latency of a spell, which ends after 15 s without a slow sample', () => {
+  it('report the worst latency of a slow period, which ends after 15 s without a slow sample', () => {
     const worstAt = (atUnixMs: number) => after([...taking(200), { atUnixMs, commitP99Ms: 90 }], newTrend(4))?.worstMs;
     expect(worstAt(START + 15_000)).toBe(200);
     expect(worstAt(START + 15_001)).toBe(90);
   });
 
-  it('stay slow while writes wait and none ends', () => {
+  it('still count as slow while writes wait and none completes', () => {
     expect(isSlowAfter([...taking(200), { isWaiting: true }], newTrend(4))).toEqual(true);
     expect(isSlowAfter([...taking(200), {}], newTrend(4))).toEqual(false);
   });

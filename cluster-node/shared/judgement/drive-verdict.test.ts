@@ -37,11 +37,11 @@ describe('a drive', () => {
   const baseline = (values: Readonly<Record<string, number>>) => ({ atUnixMs: T, values });
   const levelOf = (judged: ReturnType<typeof judgeDrive>) => [judged.drive.level, judged.reasons.length];
 
-  it('is well without signs, whatever raw figures it has that mean nothing by themselves', () => {
+  it('is ok without warning signs, whatever raw values its uninformative attributes have', () => {
     expect(levelOf(judgeDrive(drive({ 'ata-1': 124_179_459, 'ata-5': 0, 'ata-199': 7 }), null))).toEqual(['ok', 0]);
   });
 
-  it('is watched for old defects, and bad once there are more', () => {
+  it('gets a warning for old defects, and is bad once their number rises', () => {
     const [old, more] = [drive({ 'ata-5': 8 }), drive({ 'ata-5': 9 })];
     expect(judgeDrive(old, baseline({ 'ata-5': 8 })).reasons).toMatchObject([
       {
@@ -56,11 +56,11 @@ describe('a drive', () => {
     expect(worse.reasons[0]?.text).toContain('replacing bad sectors');
   });
 
-  it('tells bad cables from bad drives', () => {
+  it('with rising CRC errors, which indicate a bad cable, gets only a warning', () => {
     expect(levelOf(judgeDrive(drive({ 'ata-199': 12 }), baseline({ 'ata-199': 3 })))).toEqual(['warn', 1]);
   });
 
-  it('says what it says itself: failing, warnings, limits, wear, heat', () => {
+  it('is judged by its own SMART status, warnings, thresholds, wear and temperature', () => {
     expect(levelOf(judgeDrive(drive({}, { passed: false }), null))).toEqual(['bad', 1]);
     const warned = judgeDrive(drive({ 'nvme-critical-warning': 0b1001 }), null);
     expect(warned.reasons.map(({ text }) => text)).toEqual([
@@ -78,7 +78,7 @@ describe('a drive', () => {
     expect(levelOf(judgeDrive(drive({}, { celsius: 72 }), null))).toEqual(['bad', 1]);
   });
 
-  it('asks for cooling, a cable or patience where the drive itself is sound', () => {
+  it('gets advice other than replacement if the problem is not the drive itself', () => {
     const atLimit = (key: string, name: string, isPrefail: boolean | null = null) =>
       drive({}, { attributes: [{ key, name, value: 56, normalised: 44, threshold: 45, isPrefail }] });
     const cases = [
@@ -117,7 +117,7 @@ describe('a drive', () => {
     expect(worn.reasons.map(({ text }) => text)).toContain('87 % of its rated write endurance is used up.');
   });
 
-  it('is unknown, and not well, when nothing can be read of it', () => {
+  it('is unknown, not ok, when none of its data can be read', () => {
     expect(judgeDrive(drive({}, { passed: null, unknown: 'it sleeps' }), null)).toMatchObject({
       drive: { level: 'unknown', changes: [] },
       reasons: [],
@@ -132,7 +132,7 @@ describe('a drive', () => {
     ['nvme-percentage-used', [79, 80, 99, 100]],
     ['scsi-percentage-used', [79, 80, 99, 100]],
     ['celsius', [59, 60, 69, 70]],
-  ])('is watched, and then bad, by its %s', (key, values) => {
+  ])('gets a warning, and then is bad, as its %s rises', (key, values) => {
     const at = (value: number) => (key === 'celsius' ? drive({}, { celsius: value }) : drive({ [key]: value }));
     expect(values.map((value) => levelIn(judgeDrive(at(value), null)))).toEqual(['ok', 'warn', 'warn', 'bad']);
   });
@@ -172,7 +172,7 @@ describe('a drive', () => {
     expect(driveBaselineOf(drive({ 'ata-5': 2 }), T)).toEqual(baseline({ 'ata-5': 2 }));
   });
 
-  it('is bad by each warning of its own, and by no other attribute of the same value', () => {
+  it('is bad for each of its own critical warnings, but not for another attribute with the same value', () => {
     for (const bit of [0, 2, 3, 4, 5])
       expect(judgeDrive(drive({ 'nvme-critical-warning': 1 << bit }), null).reasons).toMatchObject([
         { level: 'bad', nextStep: expect.stringMatching(/^Replace/) },
@@ -181,7 +181,7 @@ describe('a drive', () => {
     expect(levelIn(judgeDrive(drive({ 'ata-9': 0x0b01 }), null))).toBe('ok');
   });
 
-  it('is a flash drive, whose replaced sectors are no defects', () => {
+  it('is ok with reallocated sectors if it is a flash drive', () => {
     expect(levelOf(judgeDrive(drive({ 'ata-5': 8 }, { isFlash: true }), null))).toEqual(['ok', 0]);
   });
 
@@ -198,12 +198,12 @@ describe('a drive', () => {
     ['for retractions', 'ata-192', [21, 21, true], 'warn'],
     ['for load cycles', 'ata-193', [21, 21, true], 'warn'],
     ['for power cycles', 'ata-12', [21, 21, true], 'warn'],
-  ] as const)("is judged by a manufacturer's limit: %s", (...[, key, [normalised, threshold, isPrefail], level]) => {
+  ] as const)("is judged by a vendor's threshold: %s", (...[, key, [normalised, threshold, isPrefail], level]) => {
     const attributes = [{ key, name: 'Some_Name', value: 0, normalised, threshold, isPrefail }];
     expect(levelIn(judgeDrive(drive({}, { attributes }), null))).toBe(level);
   });
 
-  it('is known by its serial number, or else by its place', () => {
+  it('is identified by its serial number, or else by its device and type', () => {
     const behindController = drive({}, { type: 'megaraid,1', model: null, serial: null });
     expect([driveIdentityOf(drive({})), driveIdentityOf(behindController)]).toEqual(['S1', '/dev/sda megaraid,1']);
     expect(driveName(behindController)).toBe('drive /dev/sda (megaraid,1)');

@@ -18,11 +18,11 @@ it.for([
   [231, 'SSD_Life_Left', 100, 1, 0],
   [169, 'Remaining_Lifetime_Perc', 0, 0, 99],
   [241, 'Lifetime_Writes_GiB', 1, 90, null],
-] as const)('reads %i %s at %i, raw %i, as %s', ([id, name, value, raw, used]) => {
+] as const)('SMART attribute %i %s at %i, raw %i, means a wear of %s', ([id, name, value, raw, used]) => {
   expect(usedBy({ ata_smart_attributes: { table: [{ id, name, value, raw: { value: raw } }] } })).toBe(used);
 });
 
-it("prefers the standard figure to the maker's", () => {
+it("drive wear is taken from the standard statistic rather than the vendor's attribute", () => {
   const table = [{ id: 231, name: 'SSD_Life_Left', value: 50, raw: { value: 50 } }];
   const pages = [{ number: 7, table: [{ offset: 8, value: 104 }] }];
   expect(usedBy({ ata_smart_attributes: { table }, ata_device_statistics: { pages } })).toBe(104);

@@ -21,7 +21,7 @@ import {
   verdictOn,
 } from './verdict-under-test.ts';
 
-it('finds nothing just short of each limit', () => {
+it('no condition is reported just below each threshold', () => {
   const node = { ...serving({ stalledMs: 2999, writesTimeOutForMs: 6000 }), store: { bytes: 89, quotaBytes: 100 } };
   const certificatesExpireAtUnixMs = NOW + RENEW_CERTIFICATES_BEFORE_MS + 1;
   expect(conditionsOf([node, serving({ wroteMsAgo: 5000 })], { certificatesExpireAtUnixMs })).toEqual([]);
@@ -31,11 +31,11 @@ it('finds nothing just short of each limit', () => {
 it.each([
   [499, 'ok Fine.'],
   [500, 'warn Fine, but node-3 keeps stalling.'],
-])('judges a starved node with fast syncs and commits of %i ms', (worstMs, expected) => {
+])('a starved node with fast syncs is reported only if commits are slow (%i ms)', (worstMs, expected) => {
   expect(say(third({ shortage: 'cpu', pauseMs: 400 }), { slowCommits: { worstMs } })).toBe(expected);
 });
 
-it('blames the line of a node that reaches no port, but no line for one closed port or path', () => {
+it('a node that reaches no client port has a poor line, but one closed port or path does not show that', () => {
   const saturated = [
     probing({ 2: 'ok', 3: 'dropped' }),
     probing({ 1: 'ok', 3: 'dropped' }),
@@ -48,7 +48,7 @@ it('blames the line of a node that reaches no port, but no line for one closed p
   expect(conditionsOf(cut)).not.toContain('linePoor');
 });
 
-it('makes no outage of writes that time out at one node while those of another are unknown', () => {
+it('writes that time out at one node are no outage while those of another node are unknown', () => {
   expect(say([serving({ writesTimeOutForMs: 6000 }), {}])).toBe('warn Some clients get no responses.');
 });
 
@@ -63,7 +63,7 @@ describe('the quorum', () => {
     [2, 2, undefined],
     [1, 2, 'noQuorum'],
     [1, 1, undefined],
-  ])('%i working nodes of %i: %s', (working, length, condition) => {
+  ])('with %i working nodes of %i has the condition %s', (working, length, condition) => {
     const nodes = Array.from({ length }, (_, at): Node => (at < working ? {} : 'stopped'));
     expect(healthProblemsOf(verdictOn(nodes))[0]?.condition).toBe(condition);
   });
@@ -78,12 +78,12 @@ describe('the quorum', () => {
     ],
   ])('is unknown if %s', (...[, nodes, also]) => expect(verdictOn(nodes, also).level).toBe('unknown'));
 
-  it('has stopped if its leader commits nothing, however little else is known', () => {
+  it('is reported as not committing if its leader commits nothing, however little else is known', () => {
     expect(conditionsOf([serving({ stalledMs: 9000 }), 'awaited', 'awaited'])[0]).toBe('notCommitting');
   });
 });
 
-it("names Synod's own work instead of what it causes, but not instead of a lost host", () => {
+it('the headline names a running change instead of its effects, but still names a lost host', () => {
   const change = { state: 'running', clause: 'it runs' } as const;
   expect(say(third(alone), { change })).toBe('warn Fine; it runs.');
   expect(say(third('unreachable'), { change })).toBe('warn Fine, but node-3 does not respond; it runs.');
@@ -95,18 +95,18 @@ it("names Synod's own work instead of what it causes, but not instead of a lost 
   );
 });
 
-it('names a cause that holds now before the crashes of a node that runs again', () => {
+it('the headline prefers a current cause to the crashes of a node that runs again', () => {
   const crashed = { crashes: { count: 3, withinMs: 60_000, last: 'was killed' } };
   expect(say([crashed, {}, {}])).toBe('warn Fine, but node-1 keeps crashing.');
   expect(say([crashed, { slowSyncMs: 2000 }, {}])).toBe('warn Fine, but node-2 has a slow disk.');
 });
 
-it('takes a full disk for the cause of a snapshot that finds no space', () => {
+it('a snapshot that fails with ENOSPC is diagnosed as a full disk', () => {
   const alarm = { kind: 'snapshotFailed', text: 'no snapshot', systemError: { code: 'ENOSPC' } } as const;
   expect(verdictOn(third({ alarms: [alarm] })).findings.map(({ diagnosis }) => diagnosis?.name)).toEqual(['diskFull']);
 });
 
-it('makes one trouble of the alarms of a node, under the released key', () => {
+it('all alarms of a node form one health problem, with the key that earlier releases use', () => {
   const alarms = [
     { kind: 'unknown', text: 'node-2 differs. Why?' },
     { kind: 'diskFull', text: 'no space is left' },
@@ -122,7 +122,7 @@ it('makes one trouble of the alarms of a node, under the released key', () => {
   ]);
 });
 
-it.each(linkProblemSchema.options.filter(isLinkRefusal))('does not blame the network for the refusal %s', (flaw) => {
+it.each(linkProblemSchema.options.filter(isLinkRefusal))('the refusal %s is not blamed on the network', (flaw) => {
   expect(conditionsOf(third(refusing(flaw, 1, 2)))).not.toContain('nodeCutOff');
   expect(conditionsOf([alone, refusing(flaw, 1, 3), refusing(flaw, 1, 2)])).not.toContain('nodeIsolated');
 });
@@ -134,7 +134,7 @@ it.each([
   expect(say([{ slowSyncMs: 2100 }, { syncWaitMs }, { slowSyncMs: 720 }])).toContain(`${nodes} have a slow disk`);
 });
 
-it('says that the clients of a cut-off node are not served, and blames the node', () => {
+it('a cut-off node whose clients time out is reported as the cause of their failures', () => {
   const stranded = { ...alone, ...serving({ failing: [{ client: 'shop', failure: 'timedOut' }] }) };
   expect(say(third(alone))).toBe('warn Fine, but node-3 has lost contact with the leader.');
   expect(say(third(stranded))).toBe('warn Some clients get no responses: node-3 has lost contact with the leader.');
@@ -145,7 +145,7 @@ it('says that the clients of a cut-off node are not served, and blames the node'
   expect(say(third({ serving: stranded.serving }))).toBe('ok Fine.');
 });
 
-it('names a client whose requests keep failing although others of them succeed', () => {
+it('the headline names a client whose requests keep failing although its other requests succeed', () => {
   const verdict = verdictOn(third(serving({ failing: [{ client: 'billing', failure: 'tooLarge' }] })));
   expect(healthHeadlineOf(verdict, 'Fine')).toBe('Some clients are refused: requests of billing keep failing.');
   expect(healthProblemsOf(verdict)).toMatchObject([{ kind: 'clientsImpaired', causeName: 'requestRefused' }]);
@@ -164,7 +164,7 @@ it.each([
   ['rejected', 'requestRefused'],
   ['tooLarge', 'requestRefused'],
   ['aborted', 'clientsUnauthorized'],
-] as const)("names the cause of a client's lasting error: %s", (failure, cause) => {
+] as const)("a client's lasting error is diagnosed with its cause: %s", (failure, cause) => {
   const { findings } = verdictOn([serving({ failing: [{ client: 'shop at 10.0.0.9', failure }] })]);
   expect(findings.flatMap(({ diagnosis }) => diagnosis?.name ?? [])).toEqual([cause]);
 });
@@ -172,7 +172,7 @@ it.each([
 it.each([
   ['is starved', { shortage: 'cpu' }],
   ['is frozen', 'frozen'],
-] as const)('does not blame the network for late heartbeats of a node that %s', (_, node) => {
+] as const)('the network is not blamed for late heartbeats of a node that %s', (_, node) => {
   const late = { lossyLinks: [{ memberSlot: 3, isProven: true }] };
   expect(verdictOn([late, late, node]).findings.map(({ condition }) => condition)).not.toContain('packetsLost');
 });
@@ -181,19 +181,19 @@ it.each([
   ['a freeze that it has measured', { wasFrozen: true }, 'paused'],
   ['nothing without evidence', {}, undefined],
   ['no freeze that came after a long silence', { wasFrozen: true, longSilent: [1, 2] }, undefined],
-])('blames %s when a node has lost contact', (_, verdicts, cause) => {
+])('the diagnosis of a node that has lost contact names %s', (_, verdicts, cause) => {
   const found = verdictOn(third({ ...alone, ...verdicts })).findings.filter(({ node }) => node);
   expect(found.map(({ condition, diagnosis }) => [condition, diagnosis?.name])).toEqual([['nodeCutOff', cause]]);
 });
 
-it('calls no link slow if only one end finds it so, because the other end may be pausing', () => {
+it('a link is not reported as slow if only one end finds it slow, because the other may be pausing', () => {
   expect(verdictOn([slowTo(3), slowTo(3), {}]).findings).toEqual([]);
 });
 
 it.each([
   ['slowDisk', true],
   ['slowLinks', false],
-] as const)('an injected fault %s leaves slow links to be named: %s', (kind, isNamed) => {
+] as const)('during the injected fault %s, slow links are still reported: %s', (kind, isNamed) => {
   const { findings } = verdictOn([slowTo(3), slowTo(3), slowTo(1, 2)], { faults: [{ name: kind, kind, nodeIds: [] }] });
   expect(findings.some(({ condition }) => condition === 'linksSlow')).toBe(isNamed);
 });

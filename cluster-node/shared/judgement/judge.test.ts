@@ -240,7 +240,7 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
   clientRevoked: [[lockedOut('revoked')], 'ok Fine.'],
 };
 
-it.each(healthConditionNames)('%s', (condition) => {
+it.each(healthConditionNames)('the condition %s is detected, with its headline and severity', (condition) => {
   const [nodes, said, also] = examples[condition];
   expect(conditionsOf(nodes, also)).toContain(condition);
   expect(say(nodes, also)).toBe(said);

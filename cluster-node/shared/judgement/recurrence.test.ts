@@ -3,7 +3,7 @@ import { tenselessOccurrence } from './condition.ts';
 import { RecurrenceTracker } from './recurrence.ts';
 import { healthProblemOf } from './health-problem.ts';
 
-test('a recurrence does not reach back over a long pause', () => {
+test('a recurring problem does not include episodes from before a long pause', () => {
   const trouble = healthProblemOf(
     'nodeSilent',
     { id: 'n', name: 'node-1', clusterId: 'c', hostId: 'h' },
@@ -23,7 +23,7 @@ test.each([
   ['ddd???', [['slowDisk', 6]]],
   ['d?????', [[undefined, 5]]],
   ['dldldl', []],
-])('episodes without a cause count towards one, unless they recur by themselves: %s', (episodes, expected) => {
+])('episodes without a cause join those of a known cause, unless they recur alone: %s', (episodes, expected) => {
   const node = { id: 'n', name: 'node-1', clusterId: 'c', hostId: 'h' };
   const trouble = healthProblemOf('nodeSilent', node, tenselessOccurrence('Silent.'));
   const recurrences = new RecurrenceTracker();
@@ -41,7 +41,7 @@ test.each([
   [undefined, 'linkCut', 200, []],
   ['paused', 'paused', 200, [10]],
   [undefined, undefined, 72, [10]],
-] as const)('only a known cause links two series: %s, then %s from second %i', (first, next, nextAt, expected) => {
+] as const)('series join across a pause only by cause: %s, then %s from second %i', (first, next, nextAt, expected) => {
   const node = { id: 'n', name: 'node-1', clusterId: 'c', hostId: 'h' };
   const trouble = healthProblemOf('nodeCutOff', node, tenselessOccurrence('Not counted.'));
   const recurrences = new RecurrenceTracker();

@@ -4,7 +4,7 @@ import { closeStandby } from '../contract/calls/sample-under-test.ts';
 import { healthProblemsOf } from './health-problem.ts';
 import { conditionsOf, type Node, say, serving, verdictOn } from './verdict-under-test.ts';
 
-it('calls a replaced cluster an outage only if its successor is destroyed, or silent at every node', () => {
+it('a replaced cluster is an outage only if its successor is destroyed, or silent at every node', () => {
   const silent = serving({ freeze: 'replaced', successorSilentMs: 60_000 });
   const called = serving({ freeze: 'replaced', successorSilentMs: 500 });
   const detached = serving({ freeze: 'replaced' });
@@ -16,7 +16,7 @@ it('calls a replaced cluster an outage only if its successor is destroyed, or si
   expect([isOrphan([detached]), isOrphan([silent], 'serves')]).toEqual([false, false]);
 });
 
-it('warns that a replaced cluster still accepts writes, unless it is closed or its successor was destroyed', () => {
+it('a replaced cluster that accepts writes is reported, unless its successor was destroyed', () => {
   const replacedBy = (state: 'serves' | 'unknown' | 'destroyed') => ({ successor: { name: 'second', state } });
   for (const state of ['serves', 'unknown'] as const)
     expect(say([{}, {}, {}], replacedBy(state))).toBe('warn Replaced by second, but still accepts writes.');
@@ -27,11 +27,11 @@ it('warns that a replaced cluster still accepts writes, unless it is closed or i
   expect(say([{}, {}, {}], { successor: { name: 'second', state: 'serves', keepsFrozen: true } })).toBe('ok Fine.');
 });
 
-it('does not call a successor without a quorum one of two sides that accept writes', () => {
+it('a successor without a quorum is not reported as one of two sides that accept writes', () => {
   expect(conditionsOf(['stopped'], { replaced: { writable: ['first'] } })).not.toContain('bothSidesWritable');
 });
 
-it('calls a successor without clients an outage only after 30 s, and only if no node knows of a client', () => {
+it('a successor without clients is an outage only after 30 s, and only if no node knows of a client', () => {
   const waiting = (clientsAwaitedMs?: number) =>
     serving({ standby: { ...closeStandby, stage: 'released', clientsAwaitedMs } });
   expect(say([waiting(29_999), waiting(29_999), waiting(29_999)])).toBe('ok Fine.');

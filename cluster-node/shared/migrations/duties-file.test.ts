@@ -10,11 +10,11 @@ function fileWith(bundle: { ca: string; moreCa?: string }) {
 }
 const whole = fileWith({ ca: one.repeat(6) });
 
-it('reads a large bundle of CAs that is written whole', () => {
+it('a large CA bundle in the duties file reads back unchanged', () => {
   expect(parseDuties(serializeDuties(whole))).toEqual(whole);
 });
 
-it('joins a bundle that 0.7.0 has split', () => {
+it('a CA bundle that 0.7.0 has split in the duties file is joined again', () => {
   const split = { formatVersion: 1, ...fileWith({ ca: one.repeat(2), moreCa: one.repeat(4) }) };
   expect(parseDuties(JSON.stringify(split))).toEqual(whole);
 });

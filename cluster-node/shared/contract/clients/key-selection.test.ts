@@ -18,6 +18,6 @@ it.each([
   expect([...matching, ...others].filter(keySelector({ prefix: '', match: [pattern] }))).toEqual(matching);
 });
 
-it.each(['', 'a[', '[]', '[!]', '[z-a]', '[ä]', '[[:digit:]]'])('refuses the pattern "%s"', (pattern) => {
+it.each(['', 'a[', '[]', '[!]', '[z-a]', '[ä]', '[[:digit:]]'])('the key pattern "%s" is refused', (pattern) => {
   expect(keyPatternProblem(pattern)).not.toBeNull();
 });

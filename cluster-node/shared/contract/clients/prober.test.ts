@@ -38,7 +38,7 @@ function scene(watched: readonly string[] = []) {
   return { world, prober, after };
 }
 
-test('a path that stops is broken after some seconds, and works again with its next probe', async () => {
+test('a probed path counts as broken after some seconds of failures, and as ok after one success', async () => {
   const { world, prober, after } = scene();
   expect(await after(9000)).toBe('ok');
   expect(world.calls).toBe(3);
@@ -49,7 +49,7 @@ test('a path that stops is broken after some seconds, and works again with its n
   expect(await after(2500)).toBe('ok');
 });
 
-test('one failed probe is no finding, even if the caller slept through it', async () => {
+test('one failed probe does not mark a path as broken, even if the prober slept through it', async () => {
   const { world, after } = scene();
   await after(3000);
   Object.assign(world, { result: 'unanswered', tookMs: 2000 });
@@ -58,7 +58,7 @@ test('one failed probe is no finding, even if the caller slept through it', asyn
   expect(await after(STEP_MS)).toBe('ok');
 });
 
-test('a path that never worked is not watched and rarely tried, unless a certificate has expired', async () => {
+test('a path that never worked is not watched and rarely probed, unless a certificate has expired', async () => {
   const { world, prober, after } = scene();
   world.result = 'rejected';
   expect([await after(600_000), prober.isInDoubt]).toEqual(['notWatched', false]);
@@ -67,7 +67,7 @@ test('a path that never worked is not watched and rarely tried, unless a certifi
   expect(await after(61_000)).toBe('expired');
 });
 
-test('that a path has worked outlives the caller, but not a change of address', async () => {
+test('the prober remembers across a restart that a path has worked, but not across an address change', async () => {
   const first = scene();
   await first.after(1000);
   const again = scene(first.world.watched);
@@ -77,7 +77,7 @@ test('that a path has worked outlives the caller, but not a change of address', 
   expect(await again.after(4000)).toBe('notWatched');
 });
 
-test('failures do not count while the node is down or unseen, nor afterwards', async () => {
+test('failed probes do not count while the node is down or unseen, nor afterwards', async () => {
   const { world, after } = scene();
   await after(3000);
   Object.assign(world, { result: 'dropped', tookMs: 2000 });
@@ -90,7 +90,7 @@ test('failures do not count while the node is down or unseen, nor afterwards', a
   expect(await after(2500)).toBe('untried');
 });
 
-test("the caller's own lack of resources breaks no path", async () => {
+test("a probe that fails for the prober's own lack of resources marks no path as broken", async () => {
   const { world, after } = scene();
   await after(3000);
   world.result = null;

@@ -17,7 +17,7 @@ const member = (memberSlot: number) => ({
   clientPort: 7001,
 });
 
-test('a configuration comes back as it was written, whatever is in its texts', () => {
+test('a configuration decodes to what was encoded, whatever characters its texts have', () => {
   const configuration = firstConfiguration([member(3), member(1)]);
   expect(votersOf(configuration)).toEqual([1, 3]);
   expect(configuration.nextMemberSlot).toBe(4);
@@ -26,7 +26,7 @@ test('a configuration comes back as it was written, whatever is in its texts', (
   expect(decodeConfiguration(value)).toEqual(configuration);
 });
 
-test('what is no configuration is told apart or refused', () => {
+test('other values are not taken for a configuration, and a damaged configuration is refused', () => {
   expect(isConfigurationValue(new Uint8Array(0))).toBe(false);
   expect(isConfigurationValue(Uint8Array.of(1, 2))).toBe(false);
   const value = encodeConfiguration(firstConfiguration([member(1)]));

@@ -12,7 +12,7 @@ test('a generation never reuses a member slot of an earlier one', () => {
   ]);
 });
 
-test('the first generation has the id that every release knows', () => {
+test('the ID of the first generation is the cluster ID, as in every release', () => {
   expect(generationIdOf({ clusterId })).toBe(clusterId);
 });
 

@@ -16,6 +16,6 @@ const config = {
   electionTimeoutMs: 300,
 };
 
-it.for([null, { driftRatio: 0.1 }])('loads a stored configuration with leaseReads %j, and drops it', (leaseReads) => {
+it.for([null, { driftRatio: 0.1 }])('a stored configuration with leaseReads %j loads without it', (leaseReads) => {
   expect(nodeConfigSchema.parse({ ...config, leaseReads })).toEqual(nodeConfigSchema.parse(config));
 });

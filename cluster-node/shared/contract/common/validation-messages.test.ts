@@ -18,6 +18,6 @@ it.for<[string, z.ZodType, unknown]>([
   ['it must be a or b', kinds, { kind: 'c' }],
   ['it cannot contain "colour"', z.strictObject({}), { colour: 'secret' }],
   ['use a shorter name', z.string().max(1, 'use a shorter name'), 'long'],
-])('says "%s"', ([message, schema, input]) => {
+])('a value that fails validation gets the message "%s"', ([message, schema, input]) => {
   expect(schema.safeParse(input).error?.issues.map((issue) => issue.message)).toEqual([message]);
 });

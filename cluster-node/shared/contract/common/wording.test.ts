@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { formatBytes, formatDuration, formatList, roundDuration, formatDistinctByteSizes } from './wording.ts';
 
-it('lists items', () => {
+it('formatList joins items with commas and a final "and" or "or"', () => {
   expect([[], ['a'], ['a', 'b'], ['a', 'b', 3]].map((items) => formatList(items))).toEqual([
     '',
     'a',
@@ -20,7 +20,7 @@ it.each([
   [2 ** 30 - 1, '1023 MiB'],
   [5.2 * 2 ** 30, '5.2 GiB'],
   [2 ** 41, '2 TiB'],
-])('writes %d bytes as %s', (bytes, text) => expect(formatBytes(bytes)).toBe(text));
+])('%d bytes are formatted as %s', (bytes, text) => expect(formatBytes(bytes)).toBe(text));
 
 it.each([
   [0, '0 ms'],
@@ -36,14 +36,14 @@ it.each([
   [7_500_000, '2 h 5 min'],
   [172_790_000, '2 d'],
   [273_600_000, '3 d 4 h'],
-])('writes %d ms as %s', (ms, text) => expect(formatDuration(ms)).toBe(text));
+])('%d ms are formatted as %s', (ms, text) => expect(formatDuration(ms)).toBe(text));
 
-it('rounds to the largest unit', () => {
+it('roundDuration rounds a duration to its largest unit', () => {
   const texts = [12_400, 89_000, 200_000, 7_500_000, 273_600_000].map((ms) => formatDuration(roundDuration(ms)));
   expect(texts).toEqual(['12 s', '89 s', '3 min', '2 h', '3 d']);
 });
 
-it('shows the difference between a size and its limit', () => {
+it('a size and its limit are formatted precisely enough to differ', () => {
   const limit = 256 * 1024 ** 2;
   expect(formatDistinctByteSizes(limit + 1, limit)).toEqual(['268,435,457 bytes', '268,435,456 bytes']);
   expect(formatDistinctByteSizes(2 * limit, limit)).toEqual(['512 MiB', '256 MiB']);

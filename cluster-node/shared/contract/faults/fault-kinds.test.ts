@@ -13,12 +13,12 @@ it.each<[kind: string, field: string, min: number, max: number]>([
   ['slowDisk', 'delayMs', 1, 10_000],
   ['starvedCpu', 'cpuRatio', 0.02, 0.9],
   ['crashLoop', 'upMs', 100, 60_000],
-])('%s takes %s from %d to %d', (kind, field, min, max) => {
+])('the fault %s accepts %s from %d to %d', (kind, field, min, max) => {
   const step = max < 1 ? 0.001 : 1;
   expect(around(min, max, step).map((value) => isTaken({ kind, [field]: value }))).toEqual([false, true, true, false]);
 });
 
-it('takes 1 to 1,000 links between the member slots 1 to 1,023', () => {
+it('a partition fault accepts 1 to 1,000 links between the member slots 1 to 1,023', () => {
   const cuts = (some: object[]) => isTaken({ kind: 'partition', links: some });
   const answers = [
     around(1, 1000).map((length) => cuts(Array.from({ length }, () => ({ from: 1, to: 2 })))),
@@ -28,22 +28,22 @@ it('takes 1 to 1,000 links between the member slots 1 to 1,023', () => {
   for (const taken of answers) expect(taken).toEqual([false, true, true, false]);
 });
 
-it('takes a lease from 100 ms to an hour, and a shorter pause under systemd', () => {
+it("a fault's lease lasts 100 ms to an hour, and a pause under systemd at most 15 s", () => {
   const leases = (ttlMs: number) =>
     faultLeaseSchema.safeParse({ faultId: 'f-00000001', fault: { kind: 'kill' }, ttlMs });
   expect(around(100, 3_600_000).map((ttlMs) => leases(ttlMs).success)).toEqual([false, true, true, false]);
   expect(MAX_NODE_PAUSE_MS).toEqual({ home: 3_600_000, system: 15_000 });
 });
 
-it('refuses a missing setting and a fraction of a millisecond', () => {
+it('a fault with a missing setting or a fraction of a millisecond is refused', () => {
   expect([{ kind: 'crashLoop' }, { kind: 'crashLoop', upMs: 100.5 }].map(isTaken)).toEqual([false, false]);
 });
 
-it('gives a pause to the host, never to the node', () => {
+it('a pause is a valid fault, but not one that a node accepts', () => {
   expect([faultSchema.safeParse({ kind: 'pause' }).success, isTaken({ kind: 'pause' })]).toEqual([true, false]);
 });
 
-it('knows which faults end the process', () => {
+it('only stop, kill, crash loop, power cut and failing disk faults end the process', () => {
   const ending = ['stop', 'kill', 'crashLoop', 'powerCut', 'failingDisk'] as const;
   const others = ['partition', 'pause', 'slowDisk', 'stalledDisk', 'fullDisk', 'starvedCpu'] as const;
   expect([...ending, ...others].filter(faultEndsProcess)).toEqual(ending);

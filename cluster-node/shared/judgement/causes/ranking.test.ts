@@ -27,7 +27,7 @@ const examples = Array.from({ length: 3000 }, (_, seed) => {
 });
 const explained = examples.flatMap(({ ranked: [main], ...one }) => (main ? { ...one, main } : []));
 
-describe('in random examples', () => {
+describe('when causes are ranked for random incidents,', () => {
   test('some effects have a cause and some have none', () => {
     expect(explained.length / examples.length).toSatisfy((share: number) => share > 0.3 && share < 0.9);
   });
@@ -45,7 +45,7 @@ describe('in random examples', () => {
     }
   });
 
-  test('a later act is never a cause, and does not replace the main one', () => {
+  test("an operator's later action is never a cause, and does not replace the main cause", () => {
     for (const { random, length, effect, candidates, main } of explained) {
       const name = random.pick(acts.filter((act) => candidates.every((one) => one.name !== act)));
       const from = random.integer(ACT_DATING_MS / 1000, length + 10);
@@ -63,7 +63,7 @@ describe('in random examples', () => {
     }
   });
 
-  test('whatever the beginning of an open incident showed, nothing that is seen later changes its cause', () => {
+  test('the cause of an open incident does not change after its first 80 seconds', () => {
     const settled = examples.slice(0, 300).map(({ random }) => {
       const few = [undefined, random.pick(acts), ...random.shuffled(others).slice(0, 3)];
       const spells = Array.from({ length: 400 }, () =>
@@ -88,17 +88,17 @@ function heldOver(named: readonly (CauseName | undefined)[]) {
   });
 }
 
-test('an early sign that returns for a second does not take the cause back', () => {
+test('an early symptom that returns for a second does not replace the established cause', () => {
   const named = Array.from({ length: 310 }, (_, at) => (at <= 5 || at === 300 ? 'clientPortBlocked' : 'linkSlow'));
   expect(new Set(heldOver(named).slice(20))).toEqual(new Set(['linkSlow']));
 });
 
-test('what is first seen after half an hour is not the cause', () => {
+test('a problem that is first seen half an hour into an incident is not its cause', () => {
   const named = Array.from({ length: 1900 }, (_, at) => (at < 1800 ? undefined : 'slowDisk'));
   expect(new Set(heldOver(named))).toEqual(new Set([undefined]));
 });
 
-test('an early sign gives way to a lasting cause that is detected later', () => {
+test('an early symptom is replaced as the cause by a lasting problem that is detected later', () => {
   const sightings = [
     { name: 'clientPortBlocked', nodes: [], ...seconds(1, 5) },
     { name: 'linkSlow', nodes: [], ...seconds(6, 68) },
@@ -106,13 +106,13 @@ test('an early sign gives way to a lasting cause that is detected later', () => 
   expect(heldCauseOf(sightings, seconds(0, 68))?.name).toBe('linkSlow');
 });
 
-test.each(faultKinds)('the fault %s leads to nothing but catching up at a node that it does not touch', (kind) => {
+test.each(faultKinds)('the fault %s explains only catching up at a node that it does not touch', (kind) => {
   const fault = { kind, nodeIds: ['n-1'] };
   expect(names.filter((name) => name !== 'catchUp' && isWithinReach(fault, name, ['n-2']))).toEqual([]);
 });
 
 test.each(faultKinds.filter((kind) => isMildFault({ kind, nodeIds: [] })))(
-  'the mild fault %s ends no process',
+  'the mild fault %s never explains the end of a process',
   (kind) => {
     const endings = ['killed', 'stopped', 'failed', 'paused', 'outOfMemory', 'hostRestarted'] as const;
     expect(endings.filter((name) => isWithinReach({ kind, nodeIds: [] }, name))).toEqual([]);

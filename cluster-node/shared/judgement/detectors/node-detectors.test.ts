@@ -21,13 +21,13 @@ const calm = () => peer(60, 20);
 const silent = (second: number) => peer(second * 1000 + 50, 0, null);
 const lossy = () => ({ ...peer(1100, 5), tcpRetransmits: 8 });
 
-it('reports a cut after ten seconds of silence, until a heartbeat arrives', () => {
+it('a link is reported as cut after ten seconds of silence, until a heartbeat arrives', () => {
   const found = verdictsOn([2, calm], [12, silent], [1, () => peer(12_500, 10)]);
   expect(found.map(({ longSilent }) => longSilent?.length).join('')).toBe('000000000001110');
   expect(found.filter(({ lossyLinks }) => lossyLinks)).toEqual([]);
 });
 
-it('reports loss while it lasts, and does not take a silence within it for a cut', () => {
+it('packet loss is reported while it lasts, and a silence during it is not taken for a cut', () => {
   const found = verdictsOn([4, lossy], [11, silent], [2, lossy], [4, calm]);
   expect(found.map(({ lossyLinks }) => Number(lossyLinks?.[0]?.isProven ?? 0)).join('')).toBe('000111111111100111100');
   expect(found.flatMap(({ longSilent }) => longSilent)).toEqual([]);
@@ -37,16 +37,16 @@ it.each([
   ['near the election timeout', peer(60, 20, 250), '00001111100'],
   ['well below it', peer(60, 20, 150), '00000000000'],
   ['that a pause prolongs', { ...peer(60, 20, 600), longestPauseMs: 500 }, '00000000000'],
-])('reports only lasting slow round trips, without a baseline: %s', (_, figures, wanted) => {
+])('only lasting slow round trips are reported, without a baseline: %s', (_, figures, wanted) => {
   const found = verdictsOn([7, () => figures], [2, () => peer(900, 0, null)], [2, calm]);
   expect(found.map(({ slowLinks = [] }) => slowLinks.length).join('')).toBe(wanted);
 });
 
-it('finds a cut after minutes of loss', () => {
+it('a cut link is detected even after minutes of packet loss', () => {
   expect(verdictsOn([300, lossy], [31, silent]).at(-1)?.longSilent).toEqual([2]);
 });
 
-it('does not take retransmissions to a dead peer for proof of loss at another', () => {
+it('retransmissions to a dead peer do not prove packet loss to another peer', () => {
   const beside = (other: ReturnType<typeof peer>, second: number) => ({
     tcpRetransmits: 3,
     peers: [...other.peers, { memberSlot: 3, silentMs: second * 1000, heartbeats: 0 }],
@@ -60,7 +60,7 @@ it.each([
   ['a full queue', { ...peer(1100, 5, 900), tcpRetransmits: 8 }],
   ['pauses of the receiver', { ...lossy(), longestPauseMs: 1000 }],
   ['slight loss', { ...peer(300, 18), tcpRetransmits: 8 }],
-])('does not take %s for proof of loss', (_, figures) => {
+])('packet loss is not proven by %s', (_, figures) => {
   const links = verdictsOn([10, () => figures]).flatMap(({ lossyLinks = [] }) => lossyLinks);
   expect(links.filter(({ isProven }) => isProven)).toEqual([]);
 });
@@ -70,7 +70,7 @@ it.each([
   [{ lateMs: 10, cpuWaitMs: 700, cpuRunMs: 100 }, [null, null, null, null, null]],
   [{ lateMs: 700, cpuWaitMs: 700, cpuRunMs: 100, cgroupMemoryRatio: 0.99 }, Array(5).fill('memory')],
   [{ cgroupMemoryRatio: 0.99 }, [null, null, null, null, null]],
-])('names a shortage only while it makes the node late: %j', (figures, wanted) => {
+])('a CPU or memory shortage is reported only while it makes the node late: %j', (figures, wanted) => {
   expect(verdictsOn([3, () => figures], [2, calm]).map(({ shortage }) => shortage)).toEqual(wanted);
 });
 
@@ -79,7 +79,7 @@ it.each([
   [{ longestPauseMs: 500, cpuRunMs: 50, cpuWaitMs: 100 }, '0000'],
   [{ longestPauseMs: 2000, cpuRunMs: 1900, cpuWaitMs: 100 }, '0000'],
   [{ longestPauseMs: 2000, cpuRunMs: 50, cpuWaitMs: 1200 }, '0000'],
-])('briefly reports a long pause as a freeze, unless the node worked or waited for a CPU: %j', (figures, wanted) => {
+])('a long pause is briefly reported as a freeze, unless the node ran or waited for a CPU: %j', (figures, wanted) => {
   const found = verdictsOn([1, () => figures], [3, calm]);
   expect(found.map(({ wasFrozen = false }) => Number(wasFrozen)).join('')).toBe(wanted);
 });

@@ -28,17 +28,17 @@ it.each([
   ['no idle disk after a single stall', 'SSSS___', '..###..'],
   ['no pause of the process, even if its sync ends a second later', 'pSpSpS', '......'],
   ['no full disk', 'ffff', '....'],
-])('reports %s', (_, course, expected) => {
+])('the slow disk detector reports %s', (_, course, expected) => {
   expect(reported(course)).toBe(expected);
 });
 
-it('does not blame the disk for slow syncs that pauses explain', () => {
+it('the slow disk detector does not blame the disk for slow syncs that pauses explain', () => {
   const detector = new SlowDiskDetector();
   const verdicts = [200, 10, 200].map((longestPauseMs) => detector.take({ ...seconds.s, longestPauseMs }));
   expect([verdicts, detector.report]).toEqual([[null, null, null], { slowSyncMs: 80, slowSyncPauseMs: 200 }]);
 });
 
-it('takes a disk for hanging from one very long write to the next', () => {
+it('a disk counts as hanging during a very long write, and during a slow write that follows one', () => {
   expect([isWriteHanging(5000), isWriteHanging(900), isWriteHanging(900, 7000), isWriteHanging(1, 7000)]).toEqual([
     true,
     false,
