@@ -8,6 +8,7 @@
  */
 import { globSync, readFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
+import { isCoreTest } from './results/inputs.ts';
 
 const root = join(import.meta.dirname, '../..');
 
@@ -46,12 +47,9 @@ export const groupOf = (file: string): string => file.replace(/^test\/\w+\//, ''
 
 const filesIn = (folder: string) => (testFiles.system ?? []).filter((file) => file.startsWith(folder)).sort();
 export const systemFiles = filesIn('test/system/');
-export const releaseFiles = filesIn('test/release/');
+const releaseFiles = filesIn('test/release/');
 /** A group has the files of both folders. */
 export const systemGroups = Map.groupBy([...systemFiles, ...releaseFiles], groupOf);
-systemGroups.set(
-  'core',
-  systemFiles.filter((file) => file.includes('/core/')),
-);
+systemGroups.set('core', systemFiles.filter(isCoreTest));
 
 export const filesThatNeedLinux = all.filter((file) => !runnable.has(file));

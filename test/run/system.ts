@@ -9,14 +9,14 @@ import { isLinux, say, testRun } from './test-run.ts';
 
 const command = new Command('npm run test:system --')
   .description(
-    'Runs the system tests that have not passed on this tree yet. They need root on Debian, and "npm run test:setup" first.',
+    'Runs the system tests that a change can affect since they last passed, and the core tests on each new tree. They need root on Debian, and "npm run test:setup" first.',
   )
   .addArgument(
     new Argument('[groups...]', 'only these; "core" is the part of each group that CI runs').choices(
       [...systemGroups.keys()].sort(),
     ),
   )
-  .option('--again', 'also run the files that have passed on this tree')
+  .option('--again', 'also run the files that have passed')
   .option('--save-costs', `run nothing, but copy the costs measured in this checkout to ${COMMITTED_COSTS}`);
 command.addHelpText('after', '\nWithout a group, only test/system runs. test/README.md describes the groups.');
 if (!isLinux) command.error('The system tests need Linux.');

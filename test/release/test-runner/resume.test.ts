@@ -14,12 +14,21 @@ import { ALLOW_SKIPS } from '../../run/skips.ts';
 const PASSES = 'test/run/samples/passes.sample.ts';
 const TROUBLED = 'test/run/samples/troubled.sample.ts';
 let tree: string;
+let firstCommit: string;
+const git = (...words: string[]) => execFileSync('git', words, { cwd: tree, encoding: 'utf8' });
 
 beforeEach(() => {
   tree = mkdtempSync(join(tmpdir(), 'tree-'));
-  execFileSync('git', ['init', '--quiet'], { cwd: tree });
-  writeFileSync(join(tree, '.gitignore'), 'node_modules');
+  git('init', '--quiet');
+  firstCommit = commit('.gitignore', '.cache');
 });
+
+function commit(file: string, content: string): string {
+  writeFileSync(join(tree, file), content);
+  git('add', '.');
+  git('-c', 'user.name=Test', '-c', 'user.email=test@example.org', 'commit', '--quiet', '--message=change');
+  return git('rev-parse', '--short=9', 'HEAD').trim();
+}
 
 function start(words: string, env: NodeJS.ProcessEnv = {}) {
   const run = spawn(process.execPath, ['test/run/samples/resumable.ts', tree, ...words.split(' ')], {
@@ -45,7 +54,7 @@ describe('a rerun of the system tests', () => {
     process.kill(target === 'its own process' ? pid : -pid, signal);
     await ended;
     const { printed, exitCode } = await run('system');
-    expect(printed).toContain('1 of 2 files have passed on this tree');
+    expect(printed).toContain('1 of 2 files have passed already');
     expect(printed).toContain('\n1 passed, 0 failed, 0 skipped\nFiles on this tree: 2 passed, 0 failed, 0 not run\n');
     expect(exitCode).toBe(0);
   });
@@ -110,20 +119,37 @@ describe('the release run', () => {
       1,
     ]);
     expect(await lastLines('release', 'skips')).toEqual([
-      'tests   not run     1 passed, 0 failed, 1 not run',
-      'script  passed      one script',
+      `tests   not run     1 passed, 0 failed, 1 not run (on ${firstCommit})`,
+      `script  passed      one script (on ${firstCommit})`,
       notNeeded,
       incomplete,
       1,
     ]);
     // The script has passed, so it does not run again.
     expect(await lastLines('release', 'exits')).toEqual([
-      'tests   passed      2 passed, 0 failed, 0 not run',
-      'script  passed      one script',
+      `tests   passed      2 passed, 0 failed, 0 not run (on ${firstCommit})`,
+      `script  passed      one script (on ${firstCommit})`,
       notNeeded,
       'Verdict: PASSED. This tree can be released.',
       0,
     ]);
+  });
+
+  it("repeats only the stages that a later commit can affect, and names each stage's commit", async () => {
+    await run('release');
+    const later = commit('README.md', 'new');
+    // The script would fail if it ran again.
+    expect(await lastLines('release', 'exits')).toEqual([
+      `tests   passed      2 passed, 0 failed, 0 not run (on ${later})`,
+      `script  passed      one script (on ${firstCommit})`,
+      notNeeded,
+      'Verdict: PASSED. This tree can be released.',
+      0,
+    ]);
+    writeFileSync(join(tree, 'unknown'), '');
+    expect(await lastLines('release script', 'exits')).toContain(
+      `script  FAILED      node -e process.exit(1) (on ${later}+changes)`,
+    );
   });
 
   it('fails if its clean-up fails, and so does its rerun', async () => {
@@ -138,7 +164,7 @@ describe('the release run', () => {
   ] as const)('fails for an earlier failure of "%s"', async ([words, trouble, line]) => {
     await run(words, { TROUBLE: trouble });
     const lines = await lastLines('release');
-    expect(lines).toContain(line);
+    expect(lines).toContain(`${line} (on ${firstCommit})`);
     expect(lines.slice(-2)).toEqual(['Verdict: FAILED. This tree cannot be released.', 1]);
   });
 });

@@ -1,22 +1,26 @@
 /** Which stored test results are still valid for a working tree. */
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { beforeEach, expect, it } from 'vitest';
+import { dirname, join } from 'node:path';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { TreeResults } from '../../run/results/tree-results.ts';
 
 const PASS = { name: 'a', outcome: 'passed', detail: '' } as const;
 const FAILURE = { name: 'a', outcome: 'failed', detail: 'why' } as const;
 let tree: string;
 const git = (...words: string[]) => execFileSync('git', words, { cwd: tree });
-const write = (file: string, content: string) => writeFileSync(join(tree, file), content);
 const open = (env = {}) => new TreeResults(tree, env);
+
+function write(file: string, content: string): void {
+  mkdirSync(dirname(join(tree, file)), { recursive: true });
+  writeFileSync(join(tree, file), content);
+}
 
 beforeEach(() => {
   tree = mkdtempSync(join(tmpdir(), 'tree-'));
   git('init', '--quiet');
-  write('.gitignore', 'node_modules\nbuilt');
+  write('.gitignore', '.cache\nnode_modules\nbuilt');
   write('tracked', 'one');
   git('add', '.');
   write('untracked', 'one');
@@ -90,4 +94,79 @@ it('forgetting the stored test passes keeps the failures', () => {
   open().forgetPasses(['a']);
   expect(open().pending(['a'])).toEqual(['a']);
   expect(open().summarize(['a']).failures).toMatchObject([{ detail: 'why' }]);
+});
+
+it('a pass survives the removal of node_modules', () => {
+  open().add(PASS);
+  rmSync(join(tree, 'node_modules'), { recursive: true, force: true });
+  expect(open().pending(['a'])).toEqual([]);
+});
+
+describe('after a change', () => {
+  const [NODE, ENGINE, CONSOLE, MANUAL, CORE] = [
+    'test/system/node/a.test.ts',
+    'test/system/engine/a.test.ts',
+    'test/system/console/a.test.ts',
+    'test/release/clients/a.test.ts',
+    'test/system/node/core/a.test.ts',
+  ];
+  const CI = ['checks', 'app/a.test.ts', CORE];
+  const OTHERS = [NODE, ENGINE, CONSOLE, MANUAL, 'seeds', 'seeds fleet', 'model', 'comparison'];
+  const FILES = {
+    [NODE]: "import { a } from '../../fixtures/a.ts';\n// See docs/page.md.\nput('app/');",
+    [ENGINE]: "import { dist } from '../../fixtures/built.ts';\ntestProgram('killed-engine');",
+    [CONSOLE]: '',
+    [MANUAL]: "read(join(root, 'docs/page.md'), `../../../docs/start/${name}.md`);",
+    [CORE]: '',
+    'test/fixtures/a.ts': "import type { B } from '../../electron/engine/a.ts';\nawait import('./b.ts');",
+    'test/fixtures/b.ts': "import '../../electron/engine/certificates.ts';",
+    'test/simulation/main.ts': "import './fleet/a.ts';\nimport '../../cluster-node/paxos/a.ts';",
+    'test/simulation/fleet/a.ts': "import '../../../electron/engine/a.ts';",
+    'electron/engine/a.ts': '',
+  };
+
+  beforeEach(() => {
+    for (const [file, content] of Object.entries(FILES)) write(file, content);
+  });
+
+  const change = (file: string) => write(file, `${FILES[file] ?? ''}\nchanged`);
+
+  it.for<[string, string[]]>([
+    [NODE, [NODE]],
+    ['test/fixtures/b.ts', [NODE]],
+    ['test/fixtures/engine/killed-engine.ts', [ENGINE]],
+    ['test/system/console/pictures/a.png', [CONSOLE]],
+    ['CHANGELOG.md', []],
+    ['docs/page.md', [MANUAL]],
+    ['docs/start/a.md', [MANUAL]],
+    ['docs/runbooks/a.md', [CONSOLE]],
+    ['app/a.tsx', [CONSOLE]],
+    ['electron/engine/a.test.ts', []],
+    ['electron/engine/a.ts', [ENGINE, CONSOLE, 'seeds fleet', 'comparison']],
+    ['electron/engine/certificates.ts', [NODE, ENGINE, CONSOLE, 'comparison']],
+    ['cluster-node/server/a.ts', [NODE, ENGINE, CONSOLE, MANUAL, 'comparison']],
+    ['cluster-node/paxos/a.ts', OTHERS],
+    ['test/run/acquire-core.ts', OTHERS],
+    ['package-lock.json', OTHERS],
+    ['unknown/file', OTHERS],
+  ])('of %s, CI and %j run again', ([file, affected]) => {
+    open().add(...[...CI, ...OTHERS].map((name) => ({ ...PASS, name })));
+    change(file);
+    expect(open().pending([...CI, ...OTHERS])).toEqual([...CI, ...affected]);
+  });
+
+  it('that deletes a module, the tests that import it run again', () => {
+    open().add({ ...PASS, name: NODE }, { ...PASS, name: ENGINE });
+    rmSync(join(tree, 'test/fixtures/b.ts'));
+    expect(open().pending([NODE, ENGINE])).toEqual([NODE]);
+  });
+
+  it.for([NODE, CORE])('a failure of %s counts until a file changes that can affect it', (name) => {
+    open().add({ ...FAILURE, name });
+    change('app/a.tsx');
+    open().add({ ...PASS, name });
+    expect(open().summarize([name]).failures).toMatchObject([{ hasPassedSince: true }]);
+    change('cluster-node/server/a.ts');
+    expect(open().summarize([name])).toMatchObject({ failures: [], passed: [] });
+  });
 });

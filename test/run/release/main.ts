@@ -9,13 +9,13 @@ import { runRelease } from './verdict.ts';
 const stages = releaseStages();
 const command = new Command('npm run test:release --')
   .description(
-    'Runs all that a release needs and that has not passed on this tree yet. It needs an idle machine, root on Debian, and "npm run test:setup" first.',
+    'Runs all that a release needs. After a change, it repeats only CI and what the change can affect. It needs an idle machine, root on Debian, and "npm run test:setup" first.',
   )
   .addArgument(
     new Argument('[stages...]', 'run only these; the verdict still covers all').choices(stages.map(({ name }) => name)),
   )
-  .option('--again', 'also run what has passed on this tree')
-  .addHelpText('after', ['\nStages:', ...stages.map(({ name, about }) => `  ${name.padEnd(11)} ${about}`)].join('\n'));
+  .option('--again', 'also run what has passed')
+  .addHelpText('after', ['\nStages:', ...stages.map(({ name, about }) => `  ${name.padEnd(12)} ${about}`)].join('\n'));
 if (!isLinux) command.error('The release tests need Linux.');
 const { again } = command.parse().opts<{ again?: true }>();
 const chosen = stages.filter(({ name }) => command.args.length === 0 || command.args.includes(name));

@@ -4,7 +4,8 @@ import { goObstacle } from '../../bench/load/program.ts';
 import { root } from '../../fixtures/built.ts';
 import { hasReleased, PREVIOUS_RELEASE } from '../../fixtures/released-bundle.ts';
 import { modelObstacle } from '../../long/model/spin.ts';
-import { releaseFiles, systemFiles, testFiles } from '../groups.ts';
+import { systemGroups, testFiles } from '../groups.ts';
+import { isCoreTest, MODELED_PATHS } from '../results/inputs.ts';
 import { resumeScript, resumeTestFiles } from '../results/resume.ts';
 import { drawFirstSeed, FLEET_SIMULATION, SIMULATIONS, SIMULATOR } from '../simulations.ts';
 import { withEmptyHome } from '../test-run.ts';
@@ -12,14 +13,6 @@ import type { Stage } from './verdict.ts';
 
 /** The share of the seeds of `npm run test:long -- seeds`. */
 const SEEDS_RATIO = 1 / 3;
-/** The models, and the code that they describe. */
-const MODELED_PATHS = [
-  'test/long/model',
-  'cluster-node/paxos',
-  'electron/engine/changes/generations/recover/pure',
-  'electron/engine/changes/generations/data-folders/pure',
-  ':!*.test.ts',
-];
 
 /** `scripts` are keyed by the names of their steps. */
 function scriptStage(name: string, about: string, scripts: Readonly<Record<string, readonly string[]>>): Stage {
@@ -33,9 +26,21 @@ function scriptStage(name: string, about: string, scripts: Readonly<Record<strin
   };
 }
 
-function systemStage(name: string, about: string, files: readonly string[]): Stage {
-  const resume: Stage['resume'] = (results) => resumeTestFiles(results, files, { options: ['--project=system'] });
-  return { name, about, steps: files, resume };
+/** CI's part, and then the rest of each group. The groups share one run of vitest, which keeps all cores busy. */
+function systemStages(): Stage[] {
+  const options = ['--project=system'];
+  const resumeGroups: Stage['resume'] = (results, files) => resumeTestFiles(results, files, { options });
+  const groups = [...systemGroups].map(([name, files]): Stage => {
+    const steps = files.filter((file) => !isCoreTest(file));
+    return { name, about: `the tests of the group ${name}, without the core`, steps, resume: resumeGroups };
+  });
+  const core: Stage = {
+    name: 'core',
+    about: 'the system tests that CI runs',
+    steps: systemGroups.get('core') ?? [],
+    resume: (results, files) => resumeTestFiles(results, files, { options }),
+  };
+  return [core, ...groups.filter(({ steps }) => steps.length > 0).sort((a, b) => a.name.localeCompare(b.name))];
 }
 
 function unitStage(): Stage {
@@ -68,7 +73,9 @@ function fleetStage(): Stage {
 
 function modelStage(): Stage {
   // If git cannot compare, the model is checked.
-  const diff = spawnSync('git', ['diff', '--quiet', PREVIOUS_RELEASE, '--', ...MODELED_PATHS], { cwd: root });
+  const diff = spawnSync('git', ['diff', '--quiet', PREVIOUS_RELEASE, '--', ...MODELED_PATHS, ':!*.test.ts'], {
+    cwd: root,
+  });
   if (diff.status === 0)
     return scriptStage('model', 'the protocol, the recovery and their models are those of the previous release', {});
   const stage = scriptStage('model', 'the models of the protocol and the recovery', {
@@ -86,8 +93,7 @@ function comparisonStage(): Stage {
 export const releaseStages = (): Stage[] => [
   scriptStage('checks', 'types, lint, format, layers and dead code', { checks: ['test/run/check.ts'] }),
   unitStage(),
-  systemStage('system', 'the test files of "npm run test:system"', systemFiles),
-  systemStage('release', 'older releases, packages, third-party programs and the test tools', releaseFiles),
+  ...systemStages(),
   seedsStage(),
   fleetStage(),
   modelStage(),

@@ -1,4 +1,4 @@
-/** Runs the stages of a release, and closes with one line for each and one verdict. */
+/** Runs the stages of a release, and closes with one line for each, which names its commits, and one verdict. */
 import { countsOf, noticeLines, problemLines, recordCleanUp } from '../results/resume.ts';
 import type { Summary, TreeResults } from '../results/tree-results.ts';
 import { type CleanUp, say } from '../test-run.ts';
@@ -11,8 +11,8 @@ export interface Stage {
   readonly about: string;
   /** Why it cannot run on this machine. null: it can. */
   obstacle?(): string | null;
-  /** Runs the steps that have not passed. */
-  resume(results: TreeResults): Promise<void>;
+  /** Runs those of `steps` that have not passed. Stages that share this function run together. */
+  readonly resume: (results: TreeResults, steps: readonly string[]) => Promise<void>;
 }
 
 type StageOutcome = 'passed' | 'FAILED' | 'not run' | 'not needed';
@@ -23,13 +23,17 @@ export async function runRelease(
   stages: readonly Stage[],
   { chosen, cleanUp }: { readonly chosen: readonly Stage[]; readonly cleanUp: CleanUp },
 ): Promise<boolean> {
-  for (const stage of chosen) {
-    const pending = results.pending(stage.steps);
-    if (pending.length === 0) continue;
-    say(`\n=== ${stage.name}: ${stage.about}`);
-    const detail = stage.obstacle?.() ?? null;
-    if (detail === null) await stage.resume(results);
-    else results.add(...pending.map((name) => ({ name, outcome: 'notRun' as const, detail })));
+  const due = stages.filter((stage) => results.pending(stage.steps).length > 0 && chosen.includes(stage));
+  for (const [resume, together] of Map.groupBy(due, (stage) => stage.resume)) {
+    const steps: string[] = [];
+    say('');
+    for (const stage of together) {
+      say(`=== ${stage.name}: ${stage.about}`);
+      const detail = stage.obstacle?.() ?? null;
+      if (detail === null) steps.push(...stage.steps);
+      else results.add(...results.pending(stage.steps).map((name) => ({ name, outcome: 'notRun' as const, detail })));
+    }
+    if (steps.length > 0) await resume(results, steps);
   }
   const ofCleanUp = await recordCleanUp(results, cleanUp);
   const ofStages = results.summarize(stages.flatMap(({ steps }) => steps));
@@ -42,7 +46,8 @@ export async function runRelease(
     const outcome = steps.length === 0 ? 'not needed' : outcomeOf(summary);
     const [only] = [...summary.failures, ...summary.notRun, ...summary.passed];
     const detail = steps.length > 1 ? countsOf(summary) : only?.detail || about;
-    say(`${name.padEnd(width)}  ${outcome.padEnd(10)}  ${detail}`);
+    const commits = results.commitsOf(outcome === 'FAILED' ? summary.failures : summary.passed).join(', ');
+    say(`${name.padEnd(width)}  ${outcome.padEnd(10)}  ${detail}${commits && ` (on ${commits})`}`);
     outcomes.add(outcome);
   }
   const isFailed = all.failures.length > 0;

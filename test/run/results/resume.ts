@@ -1,4 +1,4 @@
-/** Runs the steps that have not passed on this tree yet, and describes what is known about all steps. */
+/** Runs the steps that have no pass that counts for this tree, and describes what is known about all steps. */
 import { type CleanUp, runScript, say, VITEST } from '../test-run.ts';
 import { type Result, resultSchema } from './result.ts';
 import type { Summary, TreeResults } from './tree-results.ts';
@@ -13,7 +13,7 @@ export async function resumeTestFiles(
 ): Promise<void> {
   const pending = results.pending(files);
   if (pending.length < files.length)
-    say(`${files.length - pending.length} of ${files.length} files have passed on this tree. --again runs them again.`);
+    say(`${files.length - pending.length} of ${files.length} files have passed already. --again runs them again.`);
   const [last] = pending.slice(-1);
   if (last === undefined) return;
   const reported: Result[] = [];
@@ -71,6 +71,6 @@ export function noticeLines(results: TreeResults, { failures }: Summary): string
   return [
     results.isIncomplete && 'Some results were not stored: the tree changed during the run, or git cannot list it.',
     failures.some(({ hasPassedSince }) => hasPassedSince) &&
-      `A failure counts until the tree changes. If its cause was outside the tree, delete its line in ${results.path}.`,
+      `A failure counts until a file changes that can affect its step. If its cause was outside the tree, delete its line in ${results.path}.`,
   ].filter((line) => line !== false);
 }

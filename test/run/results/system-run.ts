@@ -1,10 +1,10 @@
-/** Runs system test files, and closes with a summary that includes the earlier runs on this tree. */
+/** Runs system test files, and closes with a summary that includes the earlier results that still count. */
 import { ALLOW_SKIPS } from '../skips.ts';
 import { type CleanUp, say } from '../test-run.ts';
 import { countsOf, noticeLines, problemLines, recordCleanUp, resumeTestFiles } from './resume.ts';
 import type { TreeResults } from './tree-results.ts';
 
-/** `options` are vitest's. Says whether all files have passed, and none has ever failed on this tree. */
+/** `options` are vitest's. Says whether all files have passed, and no failure counts. */
 export async function runSystemTests(
   results: TreeResults,
   files: readonly string[],

@@ -15,9 +15,9 @@ const stages: Stage[] = [
   {
     name: 'script',
     about: 'one script',
-    steps: ['script'],
+    steps: ['seeds'],
     obstacle: () => (trouble === 'obstacle' ? 'spin is not installed' : null),
-    resume: () => resumeScript(results, 'script', ['-e', `process.exit(${Number(trouble === 'exits')})`]),
+    resume: () => resumeScript(results, 'seeds', ['-e', `process.exit(${Number(trouble === 'exits')})`]),
   },
   { name: 'model', about: 'nothing has changed', steps: [], resume: () => Promise.reject(new Error('not needed')) },
 ];
