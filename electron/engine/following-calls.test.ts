@@ -51,7 +51,7 @@ async function outcomeWhileBehind(path: string[], input: object): Promise<string
 
 const all = callsIn(contract);
 
-it('refuses each call about a cluster while the console is behind, unless it declares otherwise', async () => {
+it('each call about a cluster is refused while the console is behind, unless it declares otherwise', async () => {
   const refused = new Set<string>();
   for (const { path, schema } of all) {
     const name = path.join('.');

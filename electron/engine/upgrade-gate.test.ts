@@ -60,7 +60,7 @@ function refusalOf(name: string, input: object, { cluster: changed, unfinished =
 
 const all = callsIn(contract);
 
-it("refuses each call that names the cluster or one of its nodes, except those that hand it over or read this console's history", async () => {
+it('a cluster that needs an upgrade refuses each call, except to hand it over or read local history', async () => {
   const answered = new Set<string>();
   for (const { name, schema } of all)
     for (const input of schema ? inputsOf(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' })) : [])
@@ -87,7 +87,7 @@ it.for([
   [{ hostId: 'h-00000001', kind: 'maintenanceEnter' }, 'upgradeNeeded'],
   [{ hostId: 'h-00000001', kind: 'maintenanceExit' }, undefined],
   [{ hostId: 'h-00000001', kind: 'hostChange' }, undefined],
-] as const)('the preview and the run of %j fail with: %s', async ([request, kind]) => {
+] as const)('on a cluster that needs an upgrade, a preview or run of %j fails with: %s', async ([request, kind]) => {
   const failures = [await refusalOf('changes.preview', request), await refusalOf('changes.run', { request })];
   expect(failures.map((failure) => failure?.kind)).toEqual([kind, kind]);
 });
@@ -95,7 +95,7 @@ it.for([
 it.for([
   ['hosts.trustKey', { hostId: 'h-00000001' }, undefined],
   ['keys.get', { clusterId: 'c-00000002' }, undefined],
-] as const)('answers %s with %o: %s', async ([name, input, kind]) => {
+] as const)('the upgrade gate lets %s with %o through (failure: %s)', async ([name, input, kind]) => {
   expect((await refusalOf(name, input))?.kind).toBe(kind);
 });
 
@@ -103,13 +103,13 @@ it.for([
   { cluster: { releaseVersion: '0.8.0-abc' } },
   { cluster: { releaseVersion: '0.10.0-abc' } },
   { recorded: '0.8.0-abc' },
-])('answers for %o', async (stored) => expect(await refusalOf('keys.get', { clusterId }, stored)).toBeNull());
+])('no upgrade needed: %o', async (stored) => expect(await refusalOf('keys.get', { clusterId }, stored)).toBeNull());
 
 it.for<Stored>([
   { cluster: { beginnings: [{ kind: 'restore', hasServed: false }] as StoredCluster['beginnings'] } },
   { cluster: { lifecycle: 'destroying' } },
   { unfinished: [{ kind: 'membersChange' }] },
-])('offers no upgrade, but another route, for %j', async (stored) => {
+])('the upgrade gate advises finishing with the earlier release, or a destruction, for %j', async (stored) => {
   expect(await refusalOf('keys.get', { clusterId }, stored)).toMatchObject({
     nextStep: expect.stringContaining('Finish that change and upgrade the cluster with Synod 0.8.0'),
     remedies: [{ kind: 'destroyCluster' }],

@@ -31,7 +31,7 @@ describe('a backup file', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it('gives back what was put into it', async () => {
+  it('returns the manifest and snapshot bytes that were written to it', async () => {
     const manifest = await write();
     expect(manifest).toMatchObject({ ...about, snapshotBytes: 11 });
     const chunks: Uint8Array[] = [];
@@ -39,7 +39,7 @@ describe('a backup file', () => {
     expect(Buffer.concat(chunks).toString()).toBe('onetwothree');
   });
 
-  it('is refused with any byte changed, missing or added', async () => {
+  it('is refused if any byte is changed, missing or added', async () => {
     await write();
     const whole = readFileSync(path);
     const refused = async (bytes: Uint8Array, what: string) => {
@@ -57,7 +57,7 @@ describe('a backup file', () => {
     expect(await readBackup(path)).toMatchObject(about);
   });
 
-  it('names the file that is not there, or is none', async () => {
+  it('is refused as a bad backup if its path is missing or is a directory', async () => {
     await expect(readBackup(path)).rejects.toThrow(`${path} cannot be used as a backup`);
     await expect(readBackup(folder)).rejects.toMatchObject({ failure: { kind: 'badBackup' } });
   });

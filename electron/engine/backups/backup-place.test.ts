@@ -6,7 +6,7 @@ import { pipeline } from 'node:stream/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { writeIntoFile, writeBackupFile, refuseExistingFile } from './backup-place.ts';
 
-describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
+describe.skipIf(process.platform === 'win32')('the output path of a backup', () => {
   let folder = '';
   let path = '';
   const write = (force: boolean) => writeBackupFile(path, force, (file) => file.writeFile('new'));
@@ -16,7 +16,7 @@ describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it('is a new name, or with force that of a file', async () => {
+  it('must be unused, unless force allows an existing file to be overwritten', async () => {
     await refuseExistingFile(path, false);
     await write(false);
     rmSync(path);
@@ -35,7 +35,7 @@ describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
     ['a pipe or socket', () => void createServer().listen(path).unref()],
     ['a symbolic link', () => symlinkSync(join(folder, 'elsewhere'), path)],
     ['a directory', () => mkdirSync(path)],
-  ])('is never that of %s', async (what, make) => {
+  ])('is refused even with force if it is %s', async (what, make) => {
     make();
     const before = lstatSync(path).ino;
     const failure = {
@@ -52,7 +52,7 @@ describe.skipIf(process.platform === 'win32')('the place of a backup', () => {
 });
 
 it.skipIf(process.platform !== 'linux')(
-  'blames this computer for a full disk, and not for a source that fails',
+  "a backup's write error names this computer if its disk is full, and passes on a source's error unchanged",
   async () => {
     await expect(writeIntoFile('/dev/full', (file) => pipeline(['bytes'], file))).rejects.toMatchObject({
       failure: { kind: 'fileNotWritten', message: expect.stringContaining('on this computer is full') as string },

@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { findPartialBackups, describePartialBackups } from './backups.ts';
 
-describe('what is left of backups', () => {
+describe('the search for partial backup files', () => {
   let folder = '';
   beforeEach(() => (folder = mkdtempSync(join(tmpdir(), 'sy-left-'))));
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it('is named with its size, and left where it is', async () => {
+  it('lists each file with its size, and deletes none', async () => {
     writeFileSync(join(folder, 'a.backup.0123abcd.part'), `SYNODBK1${'x'.repeat(2 ** 20)}`);
     writeFileSync(join(folder, 'b.backup.0123abcd.part'), '');
     const leftovers = await findPartialBackups(folder);
@@ -22,7 +22,7 @@ describe('what is left of backups', () => {
     expect(readdirSync(folder)).toHaveLength(2);
   });
 
-  it('is nothing of others, and nothing where there is no folder', async () => {
+  it('finds nothing among unrelated files, or in a missing directory', async () => {
     writeFileSync(join(folder, 'film.0123abcd.part'), 'somebody else’s');
     writeFileSync(join(folder, 'a.backup'), 'SYNODBK1');
     writeFileSync(join(folder, 'a.part'), 'SYNODBK1');

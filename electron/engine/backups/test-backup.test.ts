@@ -13,13 +13,13 @@ function tester(change: NonNullable<Example['change']>): string {
     .name;
 }
 
-it('asks only a node that has the present settings', () => {
+it('a backup test runs only on a node that has the current backup settings', () => {
   expect(tester({ 1: at(2), 2: at(0), 3: at(2) })).toBe('node-3');
   expect(tester({ 1: at(2), 2: at(1), 3: at(1) })).toBe('node-1');
   expect(() => tester({ 1: at(1), 2: at(1), 3: at(1) })).toThrow('current backup settings');
 });
 
-it('names a lost quorum, but does not take unknown nodes for one', () => {
+it('a backup test fails if the quorum is lost, but not if other nodes have merely not reported yet', () => {
   const down = { service: { state: 'stopped', pid: null }, sample: false } as const;
   expect(() => tester({ 1: at(2), 2: down, 3: down })).toThrow('has no quorum');
   expect(tester({ 1: at(2), 2: { never: true }, 3: { never: true } })).toBe('node-1');

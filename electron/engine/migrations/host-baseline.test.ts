@@ -3,7 +3,7 @@ import { migrateHostBaseline } from './host-baseline.ts';
 
 const taken = { takenAtUnixMs: 1, place: 'home' };
 
-it("finds the captured folders in the lines, keeps only Synod's units, and says that lingering is unknown", () => {
+it("migrating an old host baseline finds its folders, keeps only Synod's units, and marks lingering unknown", () => {
   const kept = ['file /srv directory 755 root:root', 'unit synod-n-1.service enabled'];
   const stored = { ...taken, lines: [...kept, 'unit cron.service enabled'] };
   expect(migrateHostBaseline(stored, ['/srv', '/mnt'])).toEqual({
@@ -14,7 +14,7 @@ it("finds the captured folders in the lines, keeps only Synod's units, and says 
   });
 });
 
-it("leaves today's baseline as it is", () => {
+it('migrating a current host baseline leaves it unchanged', () => {
   const stored = { ...taken, lines: ['linger off'], folders: ['/mnt'] };
   expect(migrateHostBaseline(stored, ['/srv'])).toEqual({ ...stored, unmeasured: [] });
 });

@@ -8,7 +8,7 @@ it.for([
   ['0.6.0', ['0.7.0', '0.8.0']],
   ['0.1.0', ['0.7.0', '0.8.0']],
 ] as const)(
-  'for a cluster of %s, advises the consoles %j in turn, and only the first for a repair',
+  'the upgrade advice for a cluster of %s names the consoles %j in turn, and only the first for a repair',
   ([release, bridges]) => {
     const need = upgradeNeedFor('orders', `${release}-abc`);
     expect(versionsIn(need.nextStep)).toEqual(bridges);

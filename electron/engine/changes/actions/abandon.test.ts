@@ -25,12 +25,12 @@ function judged(
 
 const paused = { replacement: 'paused', ifAbandoned: 'oldAuthority' } as const;
 
-it('abandons a new authority, which is a lockout of the clients that have moved', () => {
+it('abandoning a paused CA replacement warns that clients with certificates of the new CA are locked out', () => {
   const warnings = [{ kind: 'lockout', text: expect.stringContaining('files from the abandoned CA are refused') }];
   expect(judged(paused, 'provisioned')).toEqual({ offers: 1, instead: [], warnings });
 });
 
-it('refuses if the old key is not here, and says how to finish', () => {
+it('abandoning a CA replacement is refused without the old CA key, with the advice to finish it', () => {
   expect(judged({ replacement: 'keepsFormer' }, 'provisioned')).toMatchObject({
     offers: 0,
     instead: ['finishAuthority'],
@@ -38,12 +38,12 @@ it('refuses if the old key is not here, and says how to finish', () => {
   });
 });
 
-it('abandons only the other change if a CA replacement is paused too', () => {
+it('with both an unfinished change and a paused CA replacement, abandoning leaves the CA replacement alone', () => {
   const warnings = [expect.stringContaining('certificate replacement is not affected')];
   expect(judged(paused, 'incomplete')).toEqual({ offers: 1, instead: [], warnings });
 });
 
-it('shows the quorum that comes back with the nodes that an interrupted restore has stopped', () => {
+it('the preview of abandoning an interrupted restore predicts that the nodes that it stopped run again', () => {
   const stopped = { sample: false, service: { state: 'stopped' } } as const;
   const example = observedExample({ voters: 3, change: { 1: stopped, 2: stopped, 3: stopped } });
   const order = {
@@ -71,7 +71,7 @@ it('a consent to abandon another change does not cover abandoning the new CA', (
   expect(run('provisioned')).toThrow('Another change would be abandoned.');
 });
 
-it('warns that writes stop if abandoning rolls back a running generation', () => {
+it('abandoning warns that writes stop if it rolls back a running generation', () => {
   const begun = { sample: { generation: 2 } };
   const example = observedExample({ voters: 3, change: { 1: begun, 2: begun, 3: begun } });
   const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };

@@ -35,7 +35,7 @@ const others: Action[] = [
   { kind: 'partition', clusterId, links: linksBetweenGroups([[1, 2], [3]]), ttlMs: 30_000 },
 ];
 
-describe('while an operation is under way', () => {
+describe('an action while another operation is running', () => {
   let dir: string;
   let store: FleetStore;
   let operations: OperationManager;

@@ -78,11 +78,11 @@ test.each([
   },
 );
 
-test('the preview of a removal shows the limit', () => {
+test('the preview of removing a client limit shows that limit', () => {
   expect(actionConsequenceOf(observedExample(blocking(['shop'])), action).warnings.join()).toContain('shop is blocked');
 });
 
-test.each([action, limiting])('$kind does not end a limit that was set after its preview', (order) => {
+test.each([action, limiting])('$kind is refused if another limit was set on the client after its preview', (order) => {
   const admit = (shown: ReturnType<typeof blocking>, current: typeof shown) => () => {
     const now = observedExample(current);
     const { consent } = actionConsequenceOf(observedExample(shown), order);

@@ -30,7 +30,7 @@ it('the preview does not count a node whose disk hangs as working, and warns of 
   });
 });
 
-it('predicts that the restart of a frozen node brings the quorum back, but not that of one whose disk is full', () => {
+it('the preview of a restart predicts that the quorum returns for a frozen node, but not for a non-voting one', () => {
   const frozen = (slot: number): Change => ({ sample: false, answeredPid: 100 + slot });
   const restart = (second: Change) =>
     consequence({ voters: 3, change: { 1: minority, 2: second, 3: frozen(3) } }, onNode('nodeRestart', 2));
@@ -40,7 +40,7 @@ it('predicts that the restart of a frozen node brings the quorum back, but not t
   expect(restart({ ...frozen(2), isHeard: true }).result).toBeUndefined();
 });
 
-it('asks for no consent to an outage before a start, although the quorum is unknown', () => {
+it('starting a node needs no consent to an outage, even if the quorum is unknown', () => {
   const silent = { ageMs: 9000 };
   const example = { voters: 5, change: { 1: silent, 2: stopped, 3: silent, 4: silent, 5: silent } };
   expect(consequence(example, onNode('nodeStart', 2))).toMatchObject({
@@ -50,7 +50,7 @@ it('asks for no consent to an outage before a start, although the quorum is unkn
   });
 });
 
-it('predicts that disarming lets puts through, unless the quota is reached too', () => {
+it('the preview of disarming alarms predicts that puts are accepted again, unless a node is short of memory', () => {
   const under = (...kinds: readonly ('activated' | 'memoryShort')[]) =>
     consequence(
       { voters: 3, change: { 2: { sample: { activeAlarms: kinds.map((kind) => ({ kind, text: '' })) } } } },
@@ -63,7 +63,7 @@ it('predicts that disarming lets puts through, unless the quota is reached too',
   ]);
 });
 
-it('refuses a limit on a subnet, port or wildcard, and warns if no known client matches', () => {
+it('a client limit is refused for a subnet, port or wildcard, and warns if no known client matches', () => {
   const serving = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: true, stalledMs: 0 };
   const current = { sample: { serving: { ...serving, limits: [] } } };
   const limit = { kind: 'clientLimit', clusterId, client: 'shop', rate: 0, durationMs: 60_000 } as const;
@@ -88,7 +88,7 @@ it.for([
 });
 
 describe('refusals', () => {
-  it('recommends starting a stopped node that should lead', () => {
+  it('a failover to a stopped node is refused with the advice to start that node', () => {
     const reported = consequence({ voters: 3, change: { 2: stopped } }, failover(2));
     expect(reported.remedies).toMatchObject([{ kind: 'startNode', node: 'node-2' }]);
   });
@@ -236,7 +236,7 @@ describe('the predicted effect of an action', () => {
     });
   });
 
-  it('a bridge leaves the leader its quorum', () => {
+  it('a bridge partition leaves the leader with a quorum', () => {
     const reported = consequence({ voters: 5 }, cut(bridgePartition(3, [1, 2, 3, 4, 5])));
     expect(reported).toMatchObject({
       predictedLeader: nodeIdOf(1),

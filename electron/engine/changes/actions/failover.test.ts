@@ -54,26 +54,26 @@ describe('a failover to a node that cannot lead', () => {
     });
   });
 
-  it('names the fault that disables it', () => {
+  it('names the injected fault that disables the node', () => {
     expect(toSecond({}, stalled(2))).toMatchObject({
       refusals: ['node-2 is disabled by an injected fault (stalled disk). Heal that fault first.'],
       remedies: [heal],
     });
   });
 
-  it('does not call it cut off if its disk hangs', () => {
+  it('says that the node is not voting, rather than cut off, if its disk hangs', () => {
     const { refusals } = toSecond({ change: { 2: { isDiskHanging: true } } });
     expect(refusals).toEqual(['node-2 is not voting, so it cannot become the leader.']);
   });
 
-  it('does not call it cut off if the others cannot vote', () => {
+  it('blames the missing quorum, not the node, if the other nodes cannot vote', () => {
     expect(toSecond({}, stalled(1, 3))).toMatchObject({
       refusals: [expect.stringMatching(/^node-2 cannot take over without a quorum\. .*node-1 and node-3 are disabled/)],
       remedies: [heal],
     });
   });
 
-  it('recommends healing the partition that cuts it off', () => {
+  it('recommends healing the partition that cuts the node off', () => {
     expect(toSecond({ change: { 2: minority }, partition: [[1, 3], [2]] }).remedies).toEqual([heal]);
   });
 });

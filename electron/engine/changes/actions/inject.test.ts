@@ -77,7 +77,7 @@ class FakeNode {
   }
 }
 
-describe('faults', () => {
+describe('injected partition faults', () => {
   let dir: string;
   let store: FleetStore;
   let operations: OperationManager;
@@ -281,7 +281,7 @@ describe('faults', () => {
     expect(next().recorded(period)).toEqual([]);
   });
 
-  it('of other consoles are found on the running nodes and removed by healing everything', async () => {
+  it('are found on the nodes and removed by healing everything, even if another console injected them', async () => {
     const foreign: ActiveFault = {
       faultId: 'f-99999999',
       fault: { kind: 'partition', links: [{ from: 2, to: 1 }] },

@@ -102,7 +102,7 @@ describe('node operations', () => {
     await new Promise(setImmediate);
   };
 
-  it('a stop without an answer is read back', async () => {
+  it('a stop that times out succeeds once a later sample shows the node stopped', async () => {
     answer = fails('timeout', true);
     const stopping = service('nodeStop', 2);
     await asked();
@@ -111,7 +111,7 @@ describe('node operations', () => {
     expect(await stopping).toMatchObject({ state: 'succeeded', outcome: 'node-2 is stopped.' });
   });
 
-  it('a stop whose result the agent could not read is read back', async () => {
+  it('a stop whose result the agent could not read succeeds once a later sample shows the node stopped', async () => {
     answer = () => ({ nodeId: nodeIdOf(2), state: 'unknown', pid: null, restarts: 0, reason: 'systemd is slow' });
     const stopping = service('nodeStop', 2);
     await asked();
@@ -243,7 +243,7 @@ describe('node operations', () => {
     },
   );
 
-  it('a failover without a leader says who is missing', async () => {
+  it('a failover without a leader fails and names the nodes that are missing', async () => {
     example = { voters: 3, change: { 1: { sample: { ...cutOff, role: 'follower' } }, 2: stopped, 3: stopped } };
     expect(await failover(1)).toMatchObject({
       state: 'failed',
@@ -275,7 +275,7 @@ describe('node operations', () => {
     ['says it is done', () => ({ outcome: 'transferred', believedLeader: 2, reason: '' })],
     ['does not know', () => ({ outcome: 'unknown', believedLeader: 0, reason: 'late' })],
     ['does not respond', fails('connectionLost', true)],
-  ])('a hand-over is done when most nodes follow the target, if the leader %s', async (_, answers) => {
+  ])('a failover succeeds once most nodes follow the target, if the old leader %s', async (_, answers) => {
     answer = answers;
     const moving = failover(2);
     await asked();
@@ -288,7 +288,7 @@ describe('node operations', () => {
     ]);
   });
 
-  it('a hand-over that went elsewhere says who leads', async () => {
+  it('a failover fails and names the new leader if a node other than the target took over', async () => {
     answer = () => ({ outcome: 'transferred', believedLeader: 2, reason: '' });
     const moving = failover(2);
     await asked();
@@ -302,7 +302,7 @@ describe('node operations', () => {
   it.each([
     ['leadership had moved by itself', 'notLeader', 1],
     ['a third node has won each attempt', 'failed', 3],
-  ])('a hand-over asks the new leader where %s', async (_, outcome, attempts) => {
+  ])('a failover is requested again from the new leader if %s', async (_, outcome, attempts) => {
     answer = () => ({ outcome, believedLeader: 3, reason: '' });
     const moving = failover(2);
     await asked();
@@ -317,7 +317,7 @@ describe('node operations', () => {
     expect(calls).toHaveLength(attempts + 1);
   });
 
-  it('a hand-over is asked for again where the target did not take over at first', async () => {
+  it('a failover is requested again if the target did not take over at the first attempt', async () => {
     const answers = [
       { outcome: 'failed', believedLeader: 1, reason: 'node-2 did not take over, node-1 leads again' },
       { outcome: 'transferred', believedLeader: 2, reason: '' },
@@ -342,14 +342,14 @@ describe('node operations', () => {
     [1, 'node-1 is still the leader. Check that node-2 is running and in sync, then try again.'],
     [0, 'Wait until the nodes have elected a leader, then try again.'],
   ])(
-    'a failed hand-over says whether the old leader still leads (believed leader: %i)',
+    'a failed failover says whether the old leader still leads (believed leader: %i)',
     async (believedLeader, nextStep) => {
       answer = () => ({ outcome: 'failed', believedLeader, reason: 'node-2 did not take over' });
       expect(await failover(2)).toMatchObject({ state: 'failed', failure: { kind: 'transferFailed', nextStep } });
     },
   );
 
-  it('a hand-over fails with notLeader if the asked node no longer leads', async () => {
+  it('a failover fails with notLeader if the node that was asked no longer leads', async () => {
     answer = () => ({ outcome: 'notLeader', believedLeader: 3, reason: '' });
     expect(await failover(2)).toMatchObject({ state: 'failed', failure: { kind: 'notLeader', host: 'host-1' } });
   });

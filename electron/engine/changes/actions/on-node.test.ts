@@ -4,7 +4,7 @@ import { observedExample } from '../../monitoring/status/observed-under-test.ts'
 import { FailureError } from '../../state/failures/failure.ts';
 import { unreachableRefusals } from './on-node.ts';
 
-it("names the cluster in the remedy for a host's failure", () => {
+it("an action refused for an unreachable host carries the host's remedy, with the cluster's name added", () => {
   const { failure } = new FailureError({
     kind: 'notStarted',
     message: 'No agent.',

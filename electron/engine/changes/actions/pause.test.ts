@@ -50,7 +50,7 @@ describe('pausing a node', () => {
     expect(reported).toMatchObject({ after: { writable: false }, expectedUnavailabilityMs: 10_350 });
   });
 
-  it('counts a confirmed pause, though the last sample is from before it began', () => {
+  it('counts a node with a confirmed pause as not working, even if its last sample is older than the pause', () => {
     const at = { ...observed({ voters: 3 }), faults: paused().faults };
     expect(actionConsequenceOf(at, pause(3))).toMatchObject({ before: { working: 2 }, after: { writable: false } });
   });
@@ -63,7 +63,7 @@ describe('pausing a node', () => {
       /does not respond/,
     ],
     ['longer than the watchdog of systemd waits', observed({ voters: 3 }, 'system'), pause(2, 16_000), /15 s at most/],
-  ])('is refused for %s', (_, at, action, reason) => {
+  ])('is refused in this case: %s', (_, at, action, reason) => {
     expect(actionConsequenceOf(at, action).refusals).toEqual([expect.stringMatching(reason)]);
   });
 

@@ -35,7 +35,7 @@ async function stop(cluster: ScriptedCluster, consent: Consent): Promise<string>
   }
 }
 
-it('stops the node under the maintenance lock without waiting, if nothing has changed since the preview', async () => {
+it('a stop runs under the maintenance lock without waiting, if nothing has changed since the preview', async () => {
   const cluster = new ScriptedCluster(whole);
   await stop(cluster, preview(whole).consent);
   expect(cluster.happened).toEqual(['takeTurn', 'stops', 'releaseTurn']);

@@ -50,34 +50,34 @@ const FORGET_OLD = 'forgetOld: nobodyCutOff record files majority settle: swap c
 const AFTER_PAUSE = `renew: nobodyCutOff record files majority ${FORGET_OLD}`;
 const RENEWAL = 'begin renew: files settle: swap clients => renewed';
 
-it('a renewal installs the files without needing a majority of the hosts', () => {
+it('a certificate renewal installs the files without needing a majority of the hosts', () => {
   expect(story({})).toBe(RENEWAL);
 });
 
-it('a new CA that finishes at once needs most nodes in each phase, and cuts off no working node', () => {
+it('a CA replacement without a pause needs a majority in each phase, and cuts off no working node', () => {
   expect(story({}, { authority: true, finish: true })).toBe(`begin ${TRUST_BOTH} ${AFTER_PAUSE}`);
 });
 
-it('a new CA pauses once clients have their files, also after an interruption, unless it is told to finish', () => {
+it('a CA replacement, also a resumed one, pauses once clients have their files, unless told to finish', () => {
   expect(story({}, { authority: true })).toBe(`begin ${TRUST_BOTH} => paused`);
   expect(story(begunIn('trustBoth'))).toBe(`${TRUST_BOTH} => paused`);
   expect(story(begunIn('trustBoth'), { finish: true })).toBe(`${TRUST_BOTH} ${AFTER_PAUSE}`);
 });
 
-it('only a finish ends the pause; a renewal or another new CA delivers the files again and keeps it', () => {
+it("only a finish ends a CA replacement's pause; other rotations deliver the files again and stay paused", () => {
   expect(story(begunIn('handOut'), { finish: true })).toBe(`handOut: clients ${AFTER_PAUSE}`);
   for (const order of [{}, { authority: true }])
     expect(story(begunIn('handOut'), order)).toBe('handOut: files clients => paused');
   expect(story({ ...begunIn('handOut'), isExpired: true })).toBe('handOut: files clients => paused');
 });
 
-it('an interrupted finish continues in the phase that it had reached', () => {
+it('an interrupted finish of a CA replacement continues in the phase that it had reached', () => {
   expect(story(begunIn('renew'), { finish: true })).toBe(AFTER_PAUSE);
   expect(story(begunIn('forgetOld'), { finish: true })).toBe(FORGET_OLD);
   expect(story(begunIn('settle'))).toBe('settle: swap clients => replaced');
 });
 
-it('a new CA first renews expired certificates, so that clients work again', () => {
+it('a CA replacement first renews expired certificates, so that clients work again', () => {
   expect(story({ isExpired: true }, { authority: true })).toBe(RENEWAL);
 });
 
@@ -87,7 +87,7 @@ it('an expired CA is replaced without a majority or a pause', () => {
   );
 });
 
-it('a new CA needs most nodes to reach its pause, even if their certificates have expired', () => {
+it("a CA replacement needs a majority to reach its pause, even if the nodes' certificates have expired", () => {
   expect(story({ ...begunIn('trustBoth'), isExpired: true })).toBe(`${TRUST_BOTH} => paused`);
 });
 
@@ -96,7 +96,7 @@ it('a CA whose key is lost stays trusted until the replacement is finished', () 
   expect(story({ former: 'shown' }, { finish: true })).toBe(`begin trustBoth: files handOut: clients ${AFTER_PAUSE}`);
 });
 
-it('an interrupted renewal begins anew', () => {
+it('an interrupted certificate renewal starts again from the beginning', () => {
   expect(story({ rotation: { formatVersion: 1, authority: false, phase: 'settle', startedAtUnixMs: 0 } })).toBe(
     RENEWAL,
   );

@@ -48,7 +48,7 @@ it.for<[string | null, Partial<CertificateRotationRequest>, Given]>([
   expect(callFailure(plan, undefined, plan.risks)?.kind ?? null).toBe(kind);
 });
 
-it('a renewal after an interrupted finish advises only to finish', () => {
+it('a renewal after the interrupted finish of a CA replacement is refused, with the advice to finish it', () => {
   expect(callFailure(planOf({}, begunIn('renew')))?.remedies).toEqual([{ kind: 'finishAuthority', cluster: 'orders' }]);
 });
 
@@ -75,7 +75,7 @@ it.for<[string, string[], Partial<CertificateRotationRequest>, Given]>([
   expect(planOf(order, given).risks?.map(({ kind }) => kind)).toEqual(kinds);
 });
 
-it('only the preview of a finish makes the nodes trust only the new CA', () => {
+it('the preview lists the step that drops trust in the old CA only if the replacement is to be finished', () => {
   const dropsOld = (...asked: Parameters<typeof planOf>) =>
     previewStepsOf(planOf(...asked)).includes('make the nodes trust only the new CA');
   expect([dropsOld({ authority: true }), dropsOld({}, begunIn('handOut'))]).toEqual([false, false]);
@@ -85,7 +85,7 @@ it('only the preview of a finish makes the nodes trust only the new CA', () => {
   ]);
 });
 
-it('a new CA needs most hosts only while the old CA is usable', () => {
+it('a CA replacement needs a majority of the hosts only while the old CA is usable', () => {
   const needsMost = (...asked: Parameters<typeof planOf>) =>
     titlesOf(...asked).includes('Check that most hosts respond');
   expect([needsMost({ authority: true }), needsMost({ authority: true }, { isExpired: true })]).toEqual([true, true]);
@@ -103,7 +103,7 @@ it("a new CA without the old key first fetches the nodes' certificates, and crea
   ]);
 });
 
-it('a finish takes no lock if there is nothing to finish', () => {
+it('finishing a CA replacement has no step that changes anything if there is nothing to finish', () => {
   const changes = (...asked: Parameters<typeof planOf>) =>
     planOf(...asked).steps.some(({ effect }) => effect !== 'none');
   expect(changes({ finish: true })).toBe(false);
@@ -118,7 +118,7 @@ it('a rotation runs during an unfinished restore only as a repair, and never dur
   expect(cases.map((given) => planOf({}, given).unfinished)).toEqual([undefined, 'judged', undefined]);
 });
 
-it('the title says so if a new CA is created without the old key', () => {
+it('the title of a rotation says "without its key" only if a CA is replaced whose key is lost', () => {
   const plans = [planOf({ authority: true }, lost), planOf({ authority: true }), planOf({}, lost)];
   expect(plans.map(({ title }) => title.endsWith('without its key'))).toEqual([true, false, false]);
 });
@@ -127,7 +127,7 @@ it.for<[boolean, Given]>([
   [false, {}],
   [true, { former: 'trusted' }],
   [true, { ...lost, former: 'none' }],
-])("fetches the nodes' certificates only if it cannot issue them again: %s with %j", ([fetches, given]) => {
+])('a CA replacement fetches node certificates only if it cannot reissue them: %s with %j', ([fetches, given]) => {
   expect(titlesOf({ authority: true }, given).includes("Fetch the nodes' certificates")).toBe(fetches);
 });
 

@@ -18,7 +18,7 @@ function planOf(change: TrustChange, given: Partial<Parameters<typeof trustChang
   return trustChange.plan({ clusterId: cluster.clusterId, change }, facts);
 }
 
-it('the preview shows the steps and warnings of the change, which needs no majority', () => {
+it('the preview of a revocation shows its steps and warnings, and the revocation needs no majority', () => {
   const plan = planOf(revocation);
   expect(previewOfPlan(plan)).toMatchObject({
     runs: [...meaning.runs, 'The nodes apply the change without a restart.'],
@@ -28,12 +28,12 @@ it('the preview shows the steps and warnings of the change, which needs no major
   expect(plan.lock).toBe('some');
 });
 
-it("is refused without the authority's key", () => {
+it('a revocation is refused without the CA key, with a remedy', () => {
   const remedy = (authority: 'none' | 'withoutKey') => previewOfPlan(planOf(revocation, { authority })).remedies?.[0];
   expect([remedy('none'), remedy('withoutKey')]).toMatchObject([{ kind: 'applyPlan' }, { kind: 'exportKeys' }]);
 });
 
-it('records the skipped nodes for a removed CA, but not for a revocation, which the nodes pass on', () => {
+it('removing a client CA records the skipped nodes, but a revocation does not, since nodes pass it on', () => {
   const notes = (change: TrustChange) => planOf(change).steps.some(({ title }) => title.includes('left out'));
   expect([notes({ kind: 'clientCaRemove', fingerprint: 'ab' }), notes(revocation)]).toEqual([true, false]);
 });

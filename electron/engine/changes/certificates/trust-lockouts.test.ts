@@ -15,7 +15,7 @@ it.for([
   },
 );
 
-it('a revocation is no lockout merely because some clients are unknown', () => {
+it('a revocation has no lockout risk merely because some clients are unknown', () => {
   const after = { ...before, revoked: [{ serial: '5E1F', issuer: null, name: null, atUnixMs: 0 }] };
   expect(trustLockouts({ before, after }, { certificates: null, isComplete: false })).toEqual([]);
 });

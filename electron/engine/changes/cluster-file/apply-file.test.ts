@@ -31,7 +31,7 @@ function orderFor(facts: ClusterFileFacts): ApplyClusterFileRequest {
   return { text: '', source: 'orders.yaml', plan };
 }
 
-describe('the plan of a file is not carried out', () => {
+describe('applying a cluster file is refused', () => {
   const step = (more: Partial<ClusterFilePlanStep>): ClusterFilePlanStep => ({
     title: 'Change',
     begin: async () => [],
@@ -43,7 +43,7 @@ describe('the plan of a file is not carried out', () => {
   const deleting = (name: string) => step({ risks: [nodeDeletionRisk(name)] });
   const outage = { kind: 'outage', text: 'Writes stop.' } as const;
 
-  it('until each node that it deletes is named', () => {
+  it('until the deletion of each node is confirmed with its name', () => {
     const facts = withObjectionsOf(deleting('node-1'), step({}), deleting('node-3'));
     expect(obstacle(facts, [outage])).toMatchObject({ kind: 'notConfirmed', nextStep: 'Type node-1 to confirm.' });
     expect(obstacle(facts, ['node-1', 'node-2', 'orders'].map(nodeDeletionRisk))).toMatchObject({
@@ -60,19 +60,19 @@ describe('the plan of a file is not carried out', () => {
   });
 
   it.each([step({ title: 'Other' }), deleting('node-1'), step({ stopsWrites: true })])(
-    'if a step has become %j since it was shown',
+    'if a step has changed to %j since the plan was shown',
     (changed) => {
       const order = orderFor(withObjectionsOf(step({})));
       expect(obstacle(withObjectionsOf(changed), [nodeDeletionRisk('node-1'), outage], order)?.kind).toBe('stalePlan');
     },
   );
 
-  it('while the fleet lacks a host', () => {
+  it('while a host of the file has not been added to the fleet', () => {
     const newHosts = [{ name: 'db1', login: 'ops@db1', fingerprint: null }];
     expect(obstacle(factsOf([], { newHosts }))?.kind).toBe('refused');
   });
 
-  it('if it has refusals, all of which the failure lists', async () => {
+  it('if its plan has refusals, all of which the failure lists', async () => {
     const remedies = [{ kind: 'importCa', ca: 'corp' }] as const;
     const facts = factsOf([step({})], { objections: [{ refusals: ['No.'], remedies }, { refusals: ['Never.'] }] });
     await expect(apply(facts, fleetContext())).rejects.toMatchObject({

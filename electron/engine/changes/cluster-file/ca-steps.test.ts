@@ -3,7 +3,7 @@ import { planCaSteps } from './ca-steps.ts';
 import type { ClusterFileDeps } from './parts.ts';
 import { readClusterFile } from './read-file.ts';
 
-it('advises importing the intermediate that the file names and this console lacks', async () => {
+it('a cluster file that names an unknown intermediate CA is refused, with the advice to import it', async () => {
   const { file } = readClusterFile('name: orders\nhosts: [db1]\nca: corp', 'f.yaml');
   const deps = { calls: { cas: { list: () => Promise.resolve([]) } } } as unknown as ClusterFileDeps;
   expect(await planCaSteps(deps, { file, cluster: null, clientCas: [], hosts: [] })).toEqual({

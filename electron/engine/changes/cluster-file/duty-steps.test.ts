@@ -58,7 +58,7 @@ const mail = (entries: string) =>
 const s3 = (entries: string) => `backups: {encrypt-to: [], s3-access-key: id, ${entries}}\n`;
 
 it.each(['alerts:\n#  after: 1m\nbackups:', 'alerts: ~\nbackups: null', mail('smtp: smtp://mail.test, user: ops')])(
-  'plans no step for the empty or unchanged sections %j',
+  'a cluster file plans no step for the empty or unchanged sections %j',
   async (sections) => expect((await plan(sections)).titles).toEqual([]),
 );
 
@@ -70,17 +70,17 @@ it.each([
   ['backups: {}', 'write "encrypt-to: []"'],
   ['backups: {to: off, encrypt-to: }', '"encrypt-to" has no value'],
   ['backups: {encrypt-to: []}', 'write "to: off"'],
-])('refuses %j, which would remove a protection without saying so', (sections, says) =>
+])('a cluster file with %j is refused, because it would silently remove a protection', (sections, says) =>
   expect(plan(sections)).rejects.toThrow(says),
 );
 
-it('prunes no backups because the line that keeps them was lost', async () => {
+it('a cluster file that omits the stored backup retention is refused, so that no backups are pruned', async () => {
   const stored = { ...cluster, duties: { revision: 1, backups: { keep: { hours: 1, days: 1, weeks: 52 } } } };
   await expect(plan('backups: {to: off}', stored)).rejects.toThrow('write "keep: 24h,7d,4w"');
   expect((await plan('backups:\n  keep: 24h,7d,4w', stored)).titles).toHaveLength(1);
 });
 
-it('sets server-side encryption, and ends it only when the file says so', async () => {
+it('a cluster file can set S3 server-side encryption, and turns it off only if it says so explicitly', async () => {
   const withEntries = (entries: string) => s3(`to: https://s3.test/bucket, s3-secret-file: secret, ${entries}`);
   const { titles } = await plan(withEntries('s3-sse: "aws:kms", s3-sse-kms-key-id: alias/a'));
   expect(titles).toEqual([expect.stringContaining('server-side encryption (aws:kms)')]);
@@ -91,7 +91,7 @@ it('sets server-side encryption, and ends it only when the file says so', async 
   expect((await plan(withEntries('s3-sse: off'), stored)).titles).toEqual([expect.not.stringContaining('server-side')]);
 });
 
-it('removes receivers, encryption and the backup destination if the file says so explicitly', async () => {
+it('a cluster file removes receivers, encryption and the backup destination if it says so explicitly', async () => {
   const { titles } = await plan('alerts: {receivers: []}\nbackups: {encrypt-to: [], to: off}');
   expect(titles).toEqual([
     'Alerts: remove mail and remove webhook',
@@ -107,9 +107,9 @@ it.each([
   s3('to: http://s3.test/bucket'),
   'proxy: {url: http://other.test:3128, user: ops}',
   'proxy: {url: http://proxy.test:3128, user: other}',
-])('keeps a stored secret from %j', (sections) => expect(plan(sections)).rejects.toThrow('secret-file"'));
+])('the stored secret is not reused for %j', (sections) => expect(plan(sections)).rejects.toThrow('secret-file"'));
 
-it('names each secret file with its server, also if nothing changes', async () => {
+it("a cluster file's plan lists each secret file with the server that gets it, even if nothing changes", async () => {
   const { secretFiles } = await plan(
     mail('smtp: smtp://mail.test, user: ops, secret-file: secret') +
       s3('to: https://other.test/bucket, s3-secret-file: secret'),
@@ -122,13 +122,13 @@ it('names each secret file with its server, also if nothing changes', async () =
   );
 });
 
-it.each(['secret-file', 'ca'])('refuses a large file as %s', async (entry) => {
+it.each(['secret-file', 'ca'])("an oversized file is refused as a mail receiver's %s", async (entry) => {
   writeFileSync(join(dir, 'large'), '');
   truncateSync(join(dir, 'large'), 200_001);
   await expect(plan(mail(`smtp: smtp://mail.test, user: ops, ${entry}: large`))).rejects.toThrow('too large');
 });
 
-it('keeps a stored token from another URL, and names the files of tokens and proxies', async () => {
+it('a stored webhook token is not reused for another URL, and the plan lists where secret files go', async () => {
   const hook = (entries: string) => `alerts: {receivers: [{webhook: https://chat.test/b, ${entries}}]}\n`;
   await expect(plan(hook('bearer: true'))).rejects.toThrow('specify "token-file"');
   await expect(plan(hook('token-file: secret'))).rejects.toThrow('"bearer: true" or "header"');
@@ -152,4 +152,4 @@ it.for([
   ['socks5://a.test', 'http://HOST:PORT'],
   ['http://ops:hush@a.test', 'separately from its URL'],
   ['{url: http://a.test, except: 10.0.0.0/33}', 'addresses or networks'],
-])('refuses the proxy %j', ([entry, says]) => expect(plan(`proxy: ${entry}`)).rejects.toThrow(says));
+])('the invalid proxy %j is refused', ([entry, says]) => expect(plan(`proxy: ${entry}`)).rejects.toThrow(says));

@@ -32,11 +32,11 @@ function plan(present: readonly Node[], wanted: readonly Node[]): string[] {
 
 const dead = (host: string) => ({ host, works: false, isReachable: false });
 
-it('changes nothing for the same hosts in any order', () => {
+it('a cluster file that lists the same hosts in another order plans no membership change', () => {
   expect(plan(['a', 'b', 'c'], ['c', { host: 'a', peerPort: 2380 }, 'b'])).toEqual([]);
 });
 
-it('replaces leaving nodes with new hosts, beginning with the nodes that do not work', () => {
+it('a cluster file replaces unlisted nodes with its new hosts, beginning with the nodes that do not work', () => {
   expect(plan(['a', 'b', dead('c')], ['d', 'e', 'f', 'g'])).toEqual([
     'replace n3 d',
     'replace n1 e',
@@ -50,7 +50,7 @@ it('replaces leaving nodes with new hosts, beginning with the nodes that do not 
   ]);
 });
 
-it('changes ports and directories while the cluster has the most nodes', () => {
+it('a cluster file changes ports and directories after adding nodes, and before removing any', () => {
   const wanted = [
     { host: 'a', clientPort: 1 },
     { host: 'b', dataFolder: '/x' },
@@ -59,7 +59,7 @@ it('changes ports and directories while the cluster has the most nodes', () => {
   expect(plan(['a'], wanted)).toEqual(['add b:/x', 'replace n1 a']);
 });
 
-it('continues an interrupted membership change if the file still wants it, and reverts it otherwise', () => {
+it('a cluster file continues an interrupted membership change that it still wants, and reverts any other', () => {
   const learner = { host: 'd', standing: 'learner', dataFolder: '/x' } as const;
   const wanted = ['a', 'b', 'e', { host: 'd', dataFolder: '/y' }];
   expect(plan(['a', 'b', 'c', learner], wanted)).toEqual(['replace n3 d:/x', 'add e', 'move n4 /y']);
@@ -70,7 +70,7 @@ it('continues an interrupted membership change if the file still wants it, and r
   expect(plan([{ host: 'a', moving: { to: '/x' } }], ['a'])).toEqual(['move n1 /x', 'move n1 standard']);
 });
 
-it('deletes removed nodes on reachable hosts, and never a former member that the file only omits', () => {
+it('a cluster file deletes removed nodes on reachable hosts, but never a former member that it only omits', () => {
   const gone = [
     { host: 'b', standing: 'removed' },
     { ...dead('c'), standing: 'removed' },
@@ -79,7 +79,7 @@ it('deletes removed nodes on reachable hosts, and never a former member that the
   expect(plan(['a', ...gone], ['a'])).toEqual(['remove n2', 'leave n4', 'leave n3']);
 });
 
-it('replaces a former member, and a node with another peer port, on its own host', () => {
+it('a cluster file replaces a former member, or a node whose peer port changes, on the same host', () => {
   expect(plan(['a', { host: 'b', standing: 'former' }], ['a', 'b'])).toEqual(['replace n2 b']);
   expect(plan(['a', 'b', 'c'], ['a', 'b', { host: 'c', peerPort: 3380 }])).toEqual(['replace n3 c']);
 });

@@ -16,7 +16,7 @@ function refusal(text: string) {
   }
 }
 
-it('gives the defaults of a new cluster for what is left out', () => {
+it('reading a cluster file fills in the defaults of a new cluster for omitted entries', () => {
   expect(read('name: orders\nhosts: [db1, 007]')).toEqual({
     name: 'orders',
     hosts: [{ name: 'db1' }, { name: '007' }],
@@ -24,7 +24,7 @@ it('gives the defaults of a new cluster for what is left out', () => {
   });
 });
 
-it('reads keys in any case and spelling, and YAML anchors and merges', () => {
+it('a cluster file may write its keys in any case and spelling, and use YAML anchors and merges', () => {
   const file = read(`Name: orders
 Place: System
 data_dir: /srv/synod/
@@ -51,7 +51,7 @@ settings:
   expect(file.settings.settings).not.toHaveProperty('autoCompaction');
 });
 
-it('reads every setting as it is written, and the JSON schema has each', () => {
+it('every setting that is written to a cluster file is read back unchanged, and is in the JSON schema', () => {
   const { settings } = read('name: a\nhosts: a\nsettings: {quota: 100MB, listen-metrics: "[::]:2381", heartbeat: 70}');
   const entries = Object.fromEntries(clusterFileSettingsOf(settings));
   expect(Object.keys(entries)).toHaveLength(settingNames.length + 2);
@@ -87,7 +87,7 @@ it.each([
   ['name: a\nhosts: a\n---\nname: b', 'line 3: a file can contain only one cluster.'],
 ])('refuses %j with the line and the cause', (text, message) => expect(refusal(text)).toContain(`f.yaml, ${message}`));
 
-it('refuses a password without repeating it', () => {
+it('a password in a cluster file is refused, and the error does not repeat it', () => {
   const message = refusal('name: a\nhosts:\n  - name: a\n    password: hunter2');
   expect(message).toContain('line 4: "password" is not valid here');
   expect(message).not.toContain('hunter2');
@@ -98,11 +98,11 @@ it.each(['|', '>-'])('refuses a private key in place of its path without repeati
   expect(refusal(text)).toBe('f.yaml, line 4: "key": specify the path of the key, not the key itself.');
 });
 
-it('takes an empty list of further names as none', () => {
+it('an empty tls-san list in a cluster file is the same as none', () => {
   expect(read('name: a\nhosts: a\nsettings: {tls-san: []}')).toEqual(read('name: a\nhosts: a'));
 });
 
-it('takes null for an entry that is left out', () => {
+it('a null entry in a cluster file counts as omitted', () => {
   expect(read('name: a\nplace: null\nhosts: [{name: a, via: null, user: ~, labels: {rack: "null"}}]')).toEqual(
     read('name: a\nhosts: [{name: a, labels: {rack: "null"}}]'),
   );

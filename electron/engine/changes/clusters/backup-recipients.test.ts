@@ -14,7 +14,7 @@ const consoleWith = ({ isReachable }: { isReachable: boolean }) =>
     port: { isReachable: () => isReachable, gather: () => Promise.reject(new Error('connection refused')) },
   }) as unknown as ProvisioningDeps;
 
-it('a console that reaches no host refuses to take a backup in clear', async () => {
+it('a console that reaches no host refuses to take an unencrypted backup', async () => {
   await expect(confirmedRecipients(consoleWith({ isReachable: false }), clusterWith([]))).rejects.toMatchObject({
     failure: { kind: 'refused', message: expect.stringContaining('No host of orders responds') as string },
   });
@@ -24,7 +24,7 @@ it('a console that reaches no host encrypts a backup to the keys that it knows',
   expect(await confirmedRecipients(consoleWith({ isReachable: false }), clusterWith(['age1a']))).toEqual(['age1a']);
 });
 
-it('a console that reaches a host takes a backup in clear if no key is set', async () => {
+it('a console that reaches a host takes an unencrypted backup if no encryption key is set', async () => {
   expect(await confirmedRecipients(consoleWith({ isReachable: true }), clusterWith([]))).toEqual([]);
 });
 

@@ -8,7 +8,7 @@ import { backupSettingsChange, checkBackupSettingsChange, withBackupSettings } f
 const store = { kind: 's3', url: 'https://s3.test/bucket', region: 'eu', accessKey: 'id' } as const;
 const before = withBackupSettings({ duties: {}, secrets: { 'alerts/ops': 'token' } }, { store, secretKey: 'hush' });
 
-it('stores the secret key separately, and keeps it only while the endpoint and access key stay', () => {
+it('the S3 secret key is stored separately, and kept only while the endpoint and access key are unchanged', () => {
   expect(before).toEqual({ duties: { backups: { store } }, secrets: { 'alerts/ops': 'token', 'backups/s3': 'hush' } });
   expect(withBackupSettings(before, { store: { ...store, url: `${store.url}/prefix` } }).secrets).toEqual(
     before.secrets,
@@ -21,7 +21,7 @@ it('stores the secret key separately, and keeps it only while the endpoint and a
   });
 });
 
-it('keeps a session token only with its login and endpoint', () => {
+it('an S3 session token is kept only while its credentials and endpoint are unchanged', () => {
   const temporary = withBackupSettings(before, { sessionToken: 'brief' });
   expect(temporary).toEqual({ ...before, secrets: { ...before.secrets, 'backups/s3-token': 'brief' } });
   expect(withBackupSettings(temporary, { store, secretKey: 'hush' })).toEqual(temporary);
@@ -30,7 +30,7 @@ it('keeps a session token only with its login and endpoint', () => {
     expect(JSON.stringify(withBackupSettings(temporary, change))).not.toContain('brief');
 });
 
-it('keeps the settings that a change does not name', () => {
+it('a backup settings change keeps the settings that it does not name', () => {
   const keep = { hours: 0, days: 3, weeks: 1 };
   expect(withBackupSettings(before, { keep, store: undefined })).toEqual({
     ...before,
@@ -53,7 +53,7 @@ function outcomeOf(change: BackupSettingsChange, stored: Partial<StoredCluster> 
     .outcome({} as ClusterStepContext) as string;
 }
 
-it('says where backups go, and what is missing until one is taken', () => {
+it('the outcome of a backup settings change names the destination, and what is needed before backups start', () => {
   expect(outcomeOf(folder('/mnt/b'))).toContain('/mnt/b');
   expect(outcomeOf({})).not.toContain('No backups are taken');
   expect(outcomeOf({}, { settings: {} })).toContain('until you set a backup interval');
@@ -61,14 +61,14 @@ it('says where backups go, and what is missing until one is taken', () => {
   expect(outcomeOf({}, { lastApplied })).toContain('until you apply');
 });
 
-it('the outcome says that files stay in a store that is no longer used', () => {
+it('the outcome of changing the backup destination says that files already sent stay at the old one', () => {
   for (const change of [folder('/mnt/b'), { store: null }])
     expect(outcomeOf(change)).toContain(`Files already sent to ${store.url} stay there`);
   expect(outcomeOf({ store })).not.toContain('stay there');
 });
 
 it.for([{ sessionToken: 'brief' }, { store: { ...store, url: 'https://bucket.s3.test' }, secretKey: 'hush' }])(
-  'accepts the valid change %j',
+  'the valid backup settings change %j is accepted',
   (change) => {
     expect(() => outcomeOf(change)).not.toThrow();
   },
@@ -79,7 +79,7 @@ it.for([
   ['home', '/var/lib/synod-backups', true],
   ['home', '/home/backups', true],
   ['system', '/home/backups', false],
-] as const)('in the place %s, the backup directory %s is accepted: %s', async ([place, path, takes]) => {
+] as const)('in the %s installation mode, the backup directory %s is accepted: %s', async ([place, path, takes]) => {
   const [{ status }] = await Promise.allSettled([checkBackupSettingsChange({ place }, folder(path))]);
   expect(status === 'fulfilled').toBe(takes);
 });

@@ -73,7 +73,7 @@ it.for<{ cluster?: Partial<StoredCluster>; stored?: Partial<SeedFile> | null; gi
   },
 );
 
-it("refuses further restores at the same time before they can write the first one's snapshot", async () => {
+it("concurrent restores as the same new cluster are refused before they overwrite the first's snapshot", async () => {
   const { deps, seeds } = setUp();
   const ends = await Promise.allSettled(
     ['first', 'second', 'third'].map((path) => restoreAsNewCalls.begin(deps, { order: { ...request, path } })),

@@ -41,7 +41,7 @@ function workOn(cluster: StoredCluster, { isTaken = false } = {}) {
 
 const titlesOf = ({ steps }: { steps: readonly { title: string }[] }) => steps.map(({ title }) => title);
 
-describe('an apply', () => {
+describe('applying a cluster plan', () => {
   it('makes all its checks before the first step that needs the lock of a majority', () => {
     const plan = planApply({ agreed }, factsOf());
     const firstChange = plan.steps.findIndex(({ effect }) => effect !== 'none');
@@ -110,7 +110,7 @@ describe('an apply', () => {
     ['provisioned', true, { lifecycle: 'incomplete', releaseVersion: 'now' }],
     ['provisioning', false, { lifecycle: 'incomplete' }],
   ] as const)(
-    'that fails on a %s cluster restores its state only if it had no lock (locked: %s)',
+    'that fails on a %s cluster restores the stored state only if it had no lock (locked: %s)',
     ([lifecycle, isTaken, left]) => {
       const plan = planApply({}, factsOf({ lifecycle }));
       const { store, work } = workOn(plan.cluster, { isTaken });
@@ -119,19 +119,19 @@ describe('an apply', () => {
     },
   );
 
-  it('starts stopped nodes, unless it only follows a host', () => {
+  it('starts stopped nodes, unless it only propagates the change of a host', () => {
     const leaves = 'Leave nodes alone that were stopped on purpose';
     expect(titlesOf(planApply({}, factsOf()))).not.toContain(leaves);
     expect(titlesOf(propagateHostChange.plan({ clusterId, title: 'Move', moves: true }, factsOf()))).toContain(leaves);
   });
 
-  it('is not needed for a host whose nodes keep their addresses', () => {
+  it('has no changing step after a host change that keeps the node addresses', () => {
     const { steps } = propagateHostChange.plan({ clusterId, title: 'Rename', moves: false }, factsOf());
     expect(steps.map(({ effect }) => effect)).toEqual([undefined]);
   });
 });
 
-describe('a creation', () => {
+describe('creating a cluster', () => {
   const facts = { ...factsOf(), members: [], issuer: null };
 
   it.for([
@@ -150,11 +150,11 @@ describe('a creation', () => {
   });
 });
 
-describe('a destruction', () => {
+describe('destroying a cluster', () => {
   const planOf = (changed: Partial<StoredCluster>) =>
     destroyClusterChange.plan({ clusterId }, { before: { ...orders, ...changed }, status, nodes });
 
-  it("needs the cluster's name, and the lock of the hosts that answer", () => {
+  it("needs the cluster's name as confirmation, and the lock on the reachable hosts", () => {
     expect(planOf({})).toMatchObject({
       risks: [{ kind: 'deletion', subject: 'orders' }],
       touches: DATA_REPLACEMENT_SCOPE,
@@ -167,7 +167,7 @@ describe('a destruction', () => {
     [{ lifecycle: 'provisioned' }, 'provisioned'],
     [{ lifecycle: 'destroying', beforeDestroy: 'incomplete' }, 'incomplete'],
     [{ lifecycle: 'destroying' }, undefined],
-  ] as const)('of %o stores the lifecycle %s to return to', ([before, beforeDestroy]) => {
+  ] as const)('in the state %o stores %s as the lifecycle to restore if abandoned', ([before, beforeDestroy]) => {
     expect(planOf(before).cluster).toMatchObject({ lifecycle: 'destroying', beforeDestroy });
   });
 
@@ -179,7 +179,7 @@ describe('a destruction', () => {
       ['remove the timer that checks drive health for the node'],
       '/opt/synod',
     ],
-  ] as const)('in the place %s shows all that it deletes, also of a former member', ([place, own, timer, programs]) => {
+  ] as const)('in %s mode previews all that it deletes, also of a former member', ([place, own, timer, programs]) => {
     const { member, host } = nodes[1]!;
     const former = { ...member, isLeaving: true, dataFolder: '/srv' };
     const facts = { before: { ...orders, place }, status, nodes: [{ member: former, host }] };
@@ -207,14 +207,14 @@ describe('a destruction', () => {
     });
   });
 
-  it("is refused with another name than the cluster's, and with a consent for another generation", () => {
+  it('is refused if the typed name is wrong, or if the consent is for another generation', () => {
     const plan = planOf({});
     const consents = [plan.consent, plan.consent && { ...plan.consent, generation: 2 }];
     expect(consents.map((consent) => callFailure(plan, consent)?.kind)).toEqual([undefined, 'consentOutdated']);
     expect(callFailure(plan, undefined, [{ kind: 'deletion', subject: 'ordres' }])?.kind).toBe('notConfirmed');
   });
 
-  it('that does not get the lock leaves the cluster as it was', () => {
+  it('leaves the cluster unchanged if it fails to get the lock', () => {
     const plan = planOf({});
     const { store, work } = workOn(plan.cluster);
     plan.onFailure?.(work, error);
@@ -237,7 +237,7 @@ describe('a destruction', () => {
   );
 });
 
-it('a restart makes its checks before it stops a node, under the lock of a majority', () => {
+it('a rolling restart needs the lock of a majority, and makes its checks before it stops a node', () => {
   const { lock, steps } = rollingRestartChange.plan(
     { clusterId },
     { cluster: orders, status, nodes: [], skipped: [], pending: [] },

@@ -106,7 +106,7 @@ it('a host with an active member cannot be forgotten, and the remedies say how t
   expect(failure?.nextStep).not.toContain('destroy');
 });
 
-it('a silent host whose node was replaced is forgotten once its name is typed, and the cluster stays', async () => {
+it('an unreachable host whose node was replaced is forgotten once its name is typed; the cluster stays', async () => {
   putNode(2, true);
   expect(await failureOf(forget(2, null))).toMatchObject({ kind: 'notConfirmed' });
   answering.add(hostOf(2).hostId);
@@ -129,7 +129,7 @@ it('the host of a former member cannot be forgotten while the recovery can be ab
   expect(await failureOf(forget(2))).toMatchObject({ kind: 'unfinishedChange' });
 });
 
-it('forgets a cluster that was being destroyed with the last of its hosts', async () => {
+it('a partly destroyed cluster is forgotten together with the last of its hosts', async () => {
   store.putCluster({ ...cluster, lifecycle: 'destroying' });
   await forget(1);
   await forget(2);

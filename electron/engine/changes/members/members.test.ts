@@ -63,7 +63,7 @@ const refusalsOf = (...given: Parameters<typeof planOf>) => previewOf(...given).
 const changingSteps = (...given: Parameters<typeof planOf>) =>
   planOf(...given).steps.flatMap(({ effect, title }) => (effect === 'none' ? [] : [title]));
 
-describe('the steps', () => {
+describe('the steps of a membership change', () => {
   const learn = ['Install the new node', 'Take in as a learner', 'Start the new node'];
   const leave = ['Transfer leadership', 'Remove from the cluster'];
   const [store, promote, clean] = ['Store the new node', 'Make it a voter', 'Delete the old node'];
@@ -96,7 +96,7 @@ describe('the steps', () => {
     expect(titles.filter((title) => title === first || title === second)).toEqual([first, second]);
   });
 
-  it('stop a node that moves through the runner', () => {
+  it('declare the stop of a node whose data moves, so that the runner performs it', () => {
     expect(planOf(move('/srv')).steps.flatMap(({ stops }) => stops ?? [])).toEqual([
       { nodeId: nodeIdOf(1), verb: 'stop' },
     ]);
@@ -140,7 +140,7 @@ describe('the steps', () => {
   });
 });
 
-describe('the consent and the risks', () => {
+describe('the consent and the risks of a membership change', () => {
   it('include the name of a node whose data is deleted', () => {
     const names = [add, remove(2), replace(3, 9), move('/srv')].map(
       (change) => planOf(change).risks?.find(({ kind }) => kind === 'deletion')?.subject,
@@ -160,7 +160,7 @@ describe('the consent and the risks', () => {
   });
 });
 
-describe('a change is refused', () => {
+describe('a membership change is refused', () => {
   it('without a quorum, except for a move', () => {
     const lost = { voters: 3, change: { 2: down, 3: down } };
     expect(refusalsOf(add, lost)).toContain('has no quorum now');
@@ -180,7 +180,7 @@ describe('a change is refused', () => {
     expect(refusalsOf(replace(1, 9), { voters: 1 })).toBe('');
   });
 
-  it('while a move to another folder is unfinished', () => {
+  it('if it moves data while a move to another directory is unfinished', () => {
     const stored = { moving: { from: null, to: '/srv', isCopied: false } };
     expect(refusalsOf(move('/mnt'), undefined, { stored })).toContain('partly moved to /srv');
     expect(refusalsOf(move('/srv'), undefined, { stored })).toBe('');
@@ -194,24 +194,24 @@ describe('a change is refused', () => {
     expect(refusalsOf(move('/srv'), example, { stored })).toBe('');
   });
 
-  it('if there is nothing to move', () => {
+  it('if it moves data to its current directory, or moves a removed node', () => {
     expect(refusalsOf(move(null))).toContain('already');
     expect(refusalsOf(move('/srv'), undefined, { stored: { isLeaving: true } })).toContain('was removed');
   });
 
-  it('only for being behind, if another console has changed the cluster', () => {
+  it('with no other reason given, if another console has changed the cluster', () => {
     expect(refusalsOf(add, undefined, { unfit: ['No disk.'] })).toBe('No disk.');
     expect(refusalsOf(add, undefined, { unfit: ['No disk.'], behind: 'Adopt it again.' })).toBe('Adopt it again.');
   });
 
-  it("without the authority's key, except for a move", () => {
+  it('without the CA key, except for a move', () => {
     const missingKey = new FailureError({ kind: 'noAuthorityKey', message: 'No key.', nextStep: 'Import it.' });
     expect(planOf(remove(1), undefined, { missingKey }).refusals).toEqual([missingKey]);
     expect(planOf(move('/srv'), undefined, { missingKey }).refusals).toEqual([]);
   });
 });
 
-describe('beside a host in maintenance', () => {
+describe('while a host is in maintenance', () => {
   const maintenance = { turnId: 't', nodeId: nodeIdOf(2), remainingMs: 600_000 };
   const removing = (slot: number, { voters, change }: Example) =>
     previewOf(remove(slot), { voters, change: { 1: { sample: { maintenance } }, ...change } });
@@ -236,7 +236,7 @@ describe('beside a host in maintenance', () => {
   });
 });
 
-describe('the preview', () => {
+describe('the preview of a membership change', () => {
   const tight = 'During the change, no failure is tolerated';
   const degraded = { voters: 3, change: { 3: down } };
 
@@ -259,7 +259,7 @@ describe('the preview', () => {
     expect(previewOf(change, example).warnings).toEqual(warnings.map((text) => expect.stringContaining(text)));
   });
 
-  it('names the nodes that the quorum lacks, and offers no outage instead', () => {
+  it('names the nodes that the quorum lacks, and does not offer to accept an outage instead', () => {
     expect(refusalsOf(remove(2), degraded)).toContain('needed: node-3 is not working now');
     expect(planOf(remove(2), degraded).consent).toMatchObject({ outage: false });
   });
@@ -278,7 +278,7 @@ describe('the preview', () => {
     expect([warnings(null), warnings('/srv')]).toEqual([[], [expect.stringContaining('used /srv')]]);
   });
 
-  it("warns if a node on another host leaves the cluster's data disk", () => {
+  it('warns if a replacement on another host would not use the data directory of the other nodes', () => {
     const observed = observedExample({ voters: 3 });
     const status = clusterStatusOf({
       ...observed,
@@ -287,7 +287,7 @@ describe('the preview', () => {
     expect(previewOf(replace(3, 9), undefined, { status }).warnings.join()).toContain('has its data in /srv');
   });
 
-  it('judges the racks as they will be, unless further changes follow', () => {
+  it('warns if the loss of one rack would stop writes afterwards, unless further changes follow', () => {
     const observed = observedExample({ voters: 3 });
     const hosts = new Map(
       [...observed.hosts].map(([id, host], at) => [id, { ...host, labels: { rack: `r${at + 1}` } }]),
@@ -301,7 +301,7 @@ describe('the preview', () => {
   });
 });
 
-describe('the new node of an earlier attempt', () => {
+describe('the new node of an interrupted addition', () => {
   const again = (slot: number, dataFolder: string | null) => {
     const begun = {
       nodeId: nodeIdOf(slot),
@@ -313,12 +313,12 @@ describe('the new node of an earlier attempt', () => {
     return previewOf({ kind: 'add', clusterId, ...newNode(slot), dataFolder }, { voters: 4 }, { begun });
   };
 
-  it('keeps its folder once it has joined', () => {
+  it('cannot get another data directory once it has joined', () => {
     expect(again(4, '/mnt').refusals).toEqual([expect.stringContaining('has already joined')]);
     for (const folder of ['/srv', null]) expect(again(4, folder).refusals).toEqual([]);
   });
 
-  it('may get another folder before that', () => {
+  it('may get another data directory before it has joined, with a warning', () => {
     expect(again(9, '/mnt')).toMatchObject({
       refusals: [],
       warnings: [expect.stringContaining('last attempt specified /srv')],

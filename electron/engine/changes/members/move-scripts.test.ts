@@ -58,7 +58,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     expect(existsSync(folders().old)).toBe(false);
   });
 
-  it('puts the data back when the move is given up, also a second time', () => {
+  it('undoing a move puts the data back, and can be repeated', () => {
     writeFileSync(at('node/data/superblock'), '');
     run(copyDataFolderScript(folders()));
     mkdirSync(folders().old);
@@ -91,7 +91,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     expect(readdirSync(at('disk/synod/n-1'))).toEqual([]);
   });
 
-  it('refuses to take the copy of an earlier move for the data', () => {
+  it('refuses to mistake the leftover copy of an earlier move for the current data', () => {
     writeFileSync(at('node/data/superblock'), '');
     mkdirSync(at('node/data.moved/log'), { recursive: true });
     writeFileSync(at('node/data.moved/log/1'), 'older votes');

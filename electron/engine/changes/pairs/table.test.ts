@@ -65,7 +65,7 @@ const RESTORES = ['clusterRestore', 'clusterRestoreAsNew'] as const;
 describe.each([
   ['up', UP],
   ['stopped', STOPPED],
-])('with all nodes %s, the table of pairs', (_, node) => {
+])('with all nodes %s, the rule table for source and standby pairs', (_, node) => {
   it.each([...WRITES, ...RESTORES])(
     'refuses %s on a standby and on a frozen cluster, naming the other side',
     (kind) => {
@@ -84,13 +84,13 @@ describe.each([
       expect(judge({ kind }, { nodes: { east: node } })).toEqual({ text: '', risks: [] });
   });
 
-  it('refuses to promote a second standby beside the first, and needs a loss accepted if that is unknown here', () => {
+  it('refuses to promote a second standby after the first, or risks a loss if the first is unknown', () => {
     const [write, pairs] = [{ kind: 'standbyPromote' } as const, [...PROMOTED, pair('east', 'north', 'following')]];
     expect(judge(write, { pairs, nodes: { north: UP, west: node } }).refusal).toContain('west has already replaced');
     expect(judge(write, { pairs, nodes: { north: UP } })).toMatchObject({ refusal: undefined, risks: ['loss'] });
   });
 
-  it('needs an outage accepted to destroy the side that serves, and none to destroy the other', () => {
+  it('requires accepting an outage to destroy the side that serves, but not the other side', () => {
     const risksOf = (pairs: Pair[], nodes: Record<string, Change>) =>
       judge({ kind: 'clusterDestroy' }, { pairs, nodes }).risks;
     expect(risksOf(PROMOTED, { west: UP, east: node })).toEqual(['outage']);
@@ -100,20 +100,20 @@ describe.each([
   });
 
   it.each(['promoted', 'detached'] as const)(
-    'needs an outage accepted to destroy a %s successor at a console that lacks its former source',
+    'requires accepting an outage to destroy a %s successor if the console lacks its former source',
     (stage) => {
       const judged = judge({ kind: 'clusterDestroy' }, { pairs: [pair('east', 'west', stage)], nodes: { west: node } });
       expect(judged).toMatchObject({ risks: ['outage'], text: expect.stringContaining('east may be frozen') });
     },
   );
 
-  it('needs no outage accepted to destroy a successor whose former source is destroyed or a detached etcd', () => {
+  it('sees no outage in destroying a successor whose former source is destroyed or a detached etcd', () => {
     const ofEtcd = { ...pair('', 'west', 'detached'), source: { name: 'etcd1:2379', etcdClusterId: '7' } };
     for (const last of [pair('east', 'west', 'ended'), ofEtcd])
       expect(judge({ kind: 'clusterDestroy' }, { pairs: [last], nodes: { west: node } }).risks).toEqual([]);
   });
 
-  it('needs an outage accepted to destroy a restored cluster, unless its nodes know that the original is lost', () => {
+  it('sees an outage in destroying a restored cluster, unless its nodes know that the original is lost', () => {
     const pairs = [{ ...pair('east', 'west', 'promoted'), isRestored: true } as const];
     const { risks } = judge({ kind: 'clusterDestroy' }, { pairs, nodes: { west: node } });
     expect(risks).toEqual(node === UP ? [] : ['outage']);
@@ -125,8 +125,8 @@ describe.each([
   });
 });
 
-describe('the table of pairs', () => {
-  it('leaves a standby its own placement, and a standby of etcd its whole definition', () => {
+describe('the rule table for source and standby pairs', () => {
+  it('lets a standby change only its leader site, but lets a standby of etcd change other settings too', () => {
     const configure = (settings: object, pairs = FOLLOWING) =>
       judge({ kind: 'clusters.configure', settings }, { pairs, nodes: { west: UP } }).refusal;
     const ofEtcd = [{ ...pair('', 'west', 'following'), source: { name: 'etcd1:2379', etcdClusterId: '7' } }];
@@ -197,13 +197,13 @@ describe('the status of a stopped source', () => {
     expect(JSON.stringify(viewOf(FOLLOWING))).toContain('startNode');
   });
 
-  it('advises the way back and no start anywhere, once it was replaced', () => {
+  it('advises making it a standby of its successor, and never a start, once it was replaced', () => {
     expect(viewOf(PROMOTED).wayOut?.remedies).toEqual([{ kind: 'createStandby', cluster: 'east', source: 'west' }]);
     expect(JSON.stringify(viewOf(PROMOTED))).not.toMatch(/startNode|Start node/);
   });
 });
 
-it('calls a former source a standby of its successor while the way back is unfinished', () => {
+it('the status calls a former source a standby of its successor while its conversion is unfinished', () => {
   const duties = { standby: side('west') };
   expect(clusterView(observed('east', PROMOTED, followsAt(5), { duties })).pair?.text).toBe('Standby of west.');
 });

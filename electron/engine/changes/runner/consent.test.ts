@@ -10,7 +10,7 @@ it.each([
   ['replaced', [1, 2, 4]],
   ['removed', [1, 2, 3, 4]],
   ['added', [1, 2]],
-])('a consent ends when a member is %s', (_, shown) => {
+])('a consent is outdated when a member is %s', (_, shown) => {
   const given = { ...now, members: shown.map(nodeIdOf) };
   expect(changesSinceConsent(given, now, status)).toEqual([expect.stringContaining('members of orders have changed')]);
 });

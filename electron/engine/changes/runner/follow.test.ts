@@ -8,7 +8,7 @@ const NEW = { ageMs: 50 };
 const statusWith = (change: Record<number, Change>) => clusterStatusOf(observedExample({ voters: 3, change }));
 const isHeard = (change: Record<number, Change>) => hasReportsSince(statusWith(change), NOW - 100);
 
-test('waits for another sample of a node that did not work, but not of a working or silent node', () => {
+test('a change waits for a fresh sample of a node that did not work, but not of a working or long silent one', () => {
   const withThird = (change: Change) => isHeard({ 1: NEW, 2: NEW, 3: { ...OLD, ...change } });
   const justStarted = { believedLeader: 0, quorumConnected: false };
   expect(withThird({})).toBe(true);
@@ -19,7 +19,7 @@ test('waits for another sample of a node that did not work, but not of a working
   expect(withThird({ never: true })).toBe(false);
 });
 
-test('waits for another sample of a leader that had not heard a follower yet', () => {
+test('a change waits for a fresh sample of a leader that had not heard from a follower yet', () => {
   const peers = statusWith({}).members[0]?.sample?.peers ?? [];
   const sample = { peers: peers.map((peer) => (peer.memberSlot === 3 ? { ...peer, heardMsAgo: null } : peer)) };
   const stale = { 1: { sample, ...OLD }, 2: NEW, 3: NEW };
@@ -37,7 +37,7 @@ test('a node that has decided a slot but not applied it has not caught up', () =
   expect(members.map((member) => isInSync(member, { head: 1000, exceptPid: null }))).toEqual([true, false, true]);
 });
 
-test('neither an old process nor a silent node has caught up', () => {
+test("neither a node's old process nor a node without a sample counts as caught up", () => {
   const { members } = statusWith({ 2: { sample: { pid: 7 } }, 3: { sample: false } });
   expect(members.map((member) => isInSync(member, { head: 1000, exceptPid: 7 }))).toEqual([true, false, false]);
 });

@@ -117,7 +117,7 @@ function other(about: { kind?: Operation['kind']; clusterId?: string } = { clust
   return { operationId, end: () => deps.operations.stop(operationId) };
 }
 
-describe('steps', () => {
+describe('the steps of a change', () => {
   it('run in their order, under a lock from the first one that changes a host', async () => {
     const skipped = step('skipped', undefined, { applies: () => false });
     const steps = [skipped, step('looks', 'none'), step('writes'), step('checks', 'none')];
@@ -162,7 +162,7 @@ describe('steps', () => {
     expect(cluster.happened.join()).toBe('locks,inner,outer,records Done.');
   });
 
-  it('can be part of a larger operation, which is no conflict', async () => {
+  it('can run as part of a larger operation without conflicting with it', async () => {
     const { operationId } = deps.operations.begin({ kind: 'labUp', title: 'Lab', clusterId }, (inner) =>
       runChangeInOperation(deps, change, { order: {}, run: inner, why: 'a trial' }),
     );
@@ -177,7 +177,7 @@ describe('steps', () => {
   });
 });
 
-describe('the call fails, and nothing happens,', () => {
+describe('a request to run a change fails without any effect', () => {
   it('if the plan has refusals, which the failure lists with their remedies', async () => {
     const remedy = { kind: 'showStatus', cluster: 'orders' } as const;
     expect(await refusal({ refusals: ['No.', advice('Never.', remedy)] })).toMatchObject({
@@ -196,7 +196,7 @@ describe('the call fails, and nothing happens,', () => {
     expect(await refusal({ refusals: [failure('noAuthorityKey')] })).toMatchObject({ kind: 'noAuthorityKey' });
   });
 
-  it('until the name is typed', async () => {
+  it('until a deletion is confirmed with the right name', async () => {
     const risks = [{ kind: 'deletion', subject: 'node-2', text: 'Its data is deleted.' }] as const;
     expect(await refusal({ risks })).toMatchObject({
       kind: 'notConfirmed',
@@ -268,7 +268,7 @@ describe('the call fails, and nothing happens,', () => {
   });
 });
 
-it('a preview lists all risks, and repeats as warnings only those that are certain and no deletion', async () => {
+it('a preview lists all risks, and repeats as warnings only the certain ones other than deletions', async () => {
   const deletion = { kind: 'deletion', subject: 'orders', text: 'The data is deleted.' } as const;
   const possible = { kind: 'loss', isPossible: true, text: 'Writes may be lost.' } as const;
   const { plan } = await planChange(deps, change, {
@@ -277,7 +277,7 @@ it('a preview lists all risks, and repeats as warnings only those that are certa
   expect(previewOfPlan(plan)).toMatchObject({ warnings: ['Slow.', outage.text], risks: [outage, deletion, possible] });
 });
 
-it('facts are read again if another change has ended while they were read', async () => {
+it('planning reads the facts again if another change of the cluster ended while they were read', async () => {
   const ending = [other(), other({ clusterId: 'c-00000009' })];
   let inspects = 0;
   const observe = async () => (await ending[inspects++]?.end(), null);
@@ -285,7 +285,7 @@ it('facts are read again if another change has ended while they were read', asyn
   expect(inspects).toBe(2);
 });
 
-describe('the consent is checked again', () => {
+describe('the runner checks the consent again', () => {
   const stops = (more = {}) => step('stops', 'stopsVoter', { stops: { nodeId: nodeIdOf(2), verb: 'stop' }, ...more });
   const becomes = (example: ScriptedCluster['example']) =>
     step('meanwhile', 'none', { run: () => (cluster.example = example) });
@@ -296,7 +296,7 @@ describe('the consent is checked again', () => {
     expect([failure?.kind, cluster.happened]).toEqual(['consentOutdated', []]);
   });
 
-  it('but not for a change that runs in any case', async () => {
+  it('but not for a change that ignores the lock', async () => {
     const consent = { ...currentConsent(cluster.status()), generation: 2 };
     expect(await run({ lock: 'ignore' }, { consent })).toMatchObject({ state: 'succeeded' });
   });
@@ -306,7 +306,7 @@ describe('the consent is checked again', () => {
     expect(await run({ steps }, { consent: currentConsent(cluster.status()) })).toMatchObject({ state: 'succeeded' });
   });
 
-  it('before each step that has a check of its own', async () => {
+  it('before each step that has its own consent check', async () => {
     const holds = step('c', 'stopsVoter', { checkConsent: () => cluster.happened.push('holds') });
     const outdated = step('d', 'touchesData', { checkConsent: () => Promise.reject(failure('consentOutdated')) });
     await run({ steps: [step('a', 'none'), step('b'), holds, outdated] });
@@ -343,7 +343,7 @@ describe('the consent is checked again', () => {
   });
 });
 
-describe('a failure', () => {
+describe('the failure of a change', () => {
   const fails = (error: unknown) => step('fails', undefined, { run: fail(error) });
   const nextAction = advice('Run it again.', { kind: 'applyPlan', cluster: 'orders' });
   const saysRouteOn: Part = { onFailure: (_, error, done) => withPartialProgress(error, done, nextAction) };
@@ -399,7 +399,7 @@ it('an unknown outcome stays unknown in the audit log', async () => {
   expect(deps.audit.list({ limit: 5 })).toMatchObject([{ result: 'unknown', outcome: 'Perhaps.' }]);
 });
 
-it('a stored restore is cleared only by the success of a change that ends it', async () => {
+it("an unfinished restore's stored request is cleared only when a change that ends it succeeds", async () => {
   const orders: unknown[] = [];
   const order = { command: 'restore' };
   deps.store.cluster = () => ({ ...stored, order }) as unknown as StoredCluster;

@@ -95,7 +95,7 @@ function setUp() {
   return { deps, happened, sequence, writes: () => note('writes') };
 }
 
-it('a sequence gives its lock and its reason to each part, and releases the lock after the last', async () => {
+it('a sequence of changes shares its lock and reason with each part, and releases the lock at the end', async () => {
   const { deps, happened, sequence, writes } = setUp();
   expect(await sequence({ cluster, steps: [part(writes), part(writes)] })).toMatchObject({ state: 'succeeded' });
   expect(happened.join()).toBe('shares the lock,writes,shares the lock,writes,releases');

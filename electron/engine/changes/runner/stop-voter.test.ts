@@ -34,23 +34,23 @@ const learning = { sample: { configuration: { configId: 2, voters: [1, 3, 4], le
 it.each<[string, Example]>([
   ['a learner', { voters: 4, change: { 1: learning, 2: learning, 3: learning, 4: stopped } }],
   ['a node of a cluster that is down anyway', { voters: 3, leader: 2, change: { 1: stopped, 3: stopped } }],
-])('stops %s without the maintenance lock or a wait', async (_, example) => {
+])('a stop needs neither the maintenance lock nor a wait for %s', async (_, example) => {
   const cluster = new ScriptedCluster(example);
   expect([await stop(cluster), cluster.happened]).toEqual([null, []]);
 });
 
-it('with an accepted outage, asks for the maintenance lock but stops the node without it', async () => {
+it('with an accepted outage, a stop asks for the maintenance lock but proceeds if it is refused', async () => {
   const cluster = answering(refusal);
   expect([await stop(cluster, true), cluster.happened]).toEqual([null, ['takeTurn']]);
 });
 
-it('decides on new samples if the nodes have no voter to spare', async () => {
+it('a stop decides from fresh samples if the nodes answer that there are too few voters', async () => {
   const becoming = (next: Example) => stop(Object.assign(answering({ kind: 'tooFewVoters', reason: '' }), { next }));
   expect(await becoming(whole)).toBeNull();
   expect(await becoming(withoutThird)).toMatchObject({ kind: 'wouldLoseQuorum' });
 });
 
-it('stops a node that the others call idle only if it is not seen to work', async () => {
+it('a stop that the nodes refuse proceeds only if they call the node idle and it is not seen working', async () => {
   const restarting = { voters: 3, change: { 2: down('restarting') } };
   const idle = { ...refusal, isIdle: true };
   expect(await stop(answering(idle, restarting))).toBeNull();
@@ -58,7 +58,7 @@ it('stops a node that the others call idle only if it is not seen to work', asyn
   expect(await stop(answering(refusal, restarting))).toMatchObject({ kind: 'wouldLoseQuorum' });
 });
 
-it('decides on new samples if no node can be asked', async () => {
+it('a stop decides from fresh samples if no node answers the request for the maintenance lock', async () => {
   const becoming = (next: Example) => {
     const cluster = new ScriptedCluster(whole);
     cluster.next = next;
@@ -68,7 +68,7 @@ it('decides on new samples if no node can be asked', async () => {
   expect(await becoming(withoutThird)).toMatchObject({ kind: 'wouldLoseQuorum' });
 });
 
-it('asks another node that works, and releases only its own turn', async () => {
+it('a stop requests the maintenance lock from another working node, and releases only its own lock', async () => {
   const cluster = new ScriptedCluster({
     voters: 5,
     leader: 3,
@@ -92,7 +92,7 @@ it('a refused stop advises how to regain a quorum that can spare the node', asyn
   expect(await routesOf({ voters: 3, change: { 3: { ageMs: 60_000 } } })).toContain('replaceNode');
 });
 
-it('stops a learner although a voter of the preview no longer serves', async () => {
+it('a learner is stopped even if a voter from the preview no longer serves', async () => {
   const cluster = new ScriptedCluster({
     voters: 4,
     change: { 1: learning, 2: learning, 3: learning, 4: down('restarting') },

@@ -22,7 +22,7 @@ it.each([
   ['.|?.', 'no success seen for 1.1 s', true, false],
   ['.|.?', 'no success seen after healing', null, false],
   ['xxx', 'unknown', null, false],
-])('judges %s as %s', (story, seen, holds, aborts) => {
+])('the application probe results %s are judged as %s', (story, seen, holds, aborts) => {
   const drill = drillWith('name: db, tcp: "db:1", may fail for: 3 s, abort after: 4 s');
   const log = new AppProbeAnswerLog(drill.probes[0] as AppProbe);
   for (const [at, sign] of [...story].entries()) {
@@ -59,7 +59,7 @@ it.each([
   expect(log.figures()).toMatchObject({ longestBadMs, longestNotGoodMs, totalBadMs: 2 * longestBadMs });
 });
 
-it('counts an attempt that still hangs, for the abort and in the report', async () => {
+it('an application probe that still hangs counts as bad, for the abort condition and the report', async () => {
   let nowMs = 0;
   const hanging = Promise.withResolvers<void>();
   const ask = vi
@@ -91,15 +91,15 @@ it.each([
   ['name: b, run: x, every: 1 ms', 'at least 100 ms'],
   ['name: b, promql: up', 'specify the acceptable values'],
   ['name: b, promql: up, at most: few', 'a number'],
-])('refuses the probe %s', (probe, reason) => {
+])('a drill file with the invalid probe %s is refused', (probe, reason) => {
   expect(() => drillWith('name: first, run: x', probe)).toThrow(reason);
 });
 
-it('keeps what stands in quotes', () => {
+it("a probe's quoted values are kept exactly as written", () => {
   const [probe] = drillWith('name: a, run: "! x", contains: " 1 "').probes;
   expect(probe?.question).toMatchObject({ command: '! x', contains: ' 1 ' });
 });
 
-it('ships no drill with a probe, so none with a command', () => {
+it('no built-in drill has an application probe, so none runs a probe command', () => {
   expect(builtInDrills.flatMap((text) => parseDrill(text, 'shipped').probes)).toEqual([]);
 });

@@ -17,6 +17,6 @@ it.each<[string, SentWrite, SentWrite]>([
   ['followed a write that was sent before the error', failed, { ...later, calledAt: 9 }],
   ['followed a write that was sent at the moment of the error', failed, { ...later, calledAt: 10 }],
   ['followed a write that also failed', failed, { ...later, failedAt: 20 }],
-])('does not count a write that %s', (_, write, other) => {
+])('a write does not count as late if it %s', (_, write, other) => {
   expect(countLateWrites([write, other])).toBe(0);
 });

@@ -21,15 +21,15 @@ it.each([
   ['run: a, undo: b, on: admin', '"for" is missing'],
   ['run: a, undo: "b\\u202e", on: admin, for: 5 s', 'invisible character'],
   ['run: a, undo: b /srv/$SYNOD_HOST, on: admin, for: 5 s', 'would be empty'],
-])('refuses %s', (step, why) => expect(() => preview(step)).toThrow(why));
+])('the invalid custom fault %s is refused', (step, why) => expect(() => preview(step)).toThrow(why));
 
-it('shows both commands once, and knows where they can run', () => {
+it("a custom fault's preview lists its commands once, and refuses a target that is not one known host", () => {
   const on = (place: string) => preview(`run: a, undo: true, on: ${place}, for: 5 s`);
   expect(on('admin').stepCommands).toEqual([{ on: 'admin', run: 'a', undo: 'true' }]);
   expect(['admin', 'leader', 'all', 'nowhere'].map((place) => on(place).refusals.length)).toEqual([0, 0, 2, 2]);
 });
 
-it('stops the same node when a step is tried again, and not the one that holds the undo', () => {
+it('a retried custom fault with "stops: same" targets the same node, not the one that runs the undo', () => {
   const text = 'name: a\nsteps: [{restart: node-2}, {run: a, undo: b, on: node-3, stops: same, for: 5 s}]';
   const { steps } = parseDrill(text, 'a');
   const [moves, drilled] = [
@@ -47,11 +47,11 @@ it.each([
   ['on: same, stops: follower', 1],
   ['on: node-2, stops: leader', 1],
   ['on: follower, stops: follower', 1],
-])('warns if a command may stop the host that holds its undo: %s', (where, count) => {
+])('the preview warns if a custom fault may stop the host that runs its undo: %s', (where, count) => {
   expect(preview(`run: a, undo: b, ${where}, for: 5 s`).warnings).toHaveLength(count);
 });
 
-it('asks before a command takes the quorum', () => {
+it('the preview says that a custom fault stops writes if it stops a majority', () => {
   const stopping = (nodes: string) => preview(`run: a, undo: b, on: admin, for: 5 s, stops: ${nodes}`).stopsWrites;
   expect([stopping('leader'), stopping('majority')]).toEqual([null, expect.stringContaining('stops writes')]);
 });

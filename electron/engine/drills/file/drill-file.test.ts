@@ -17,8 +17,8 @@ function refusal(text: string): string {
   return 'taken';
 }
 
-describe('the file of a drill', () => {
-  it('is read whole', () => {
+describe('a drill file', () => {
+  it('is parsed into its steps, expectations and abort conditions', () => {
     const text = drill(
       '  - isolate: leader # alone\n    for: 2 to 4 s\n  - heal: all',
       'expect: {write gap: 3s}\nbudget: 1 min',
@@ -35,7 +35,7 @@ describe('the file of a drill', () => {
     expect(aborts.map((one) => one.text).join()).toMatch(/written for 30 s.*budget of 60 s/);
   });
 
-  it('writes repetitions out', () => {
+  it('has its repeat blocks expanded into single steps', () => {
     const { steps } = parseDrill(drill('  - {repeat: 2, steps: [{kill: [leader, any], for: 2s}]}'), 'mine.yaml');
     expect(steps.map(({ name }) => name)).toEqual([
       '1. kill leader, any for 2s',
@@ -44,7 +44,7 @@ describe('the file of a drill', () => {
     ]);
   });
 
-  it('may have been saved by Windows, with a mark in front', () => {
+  it('may have a byte order mark and CRLF line endings', () => {
     const text = `\uFEFF${drill('  - wait: 1 s')}`.replaceAll('\n', '\r\n');
     expect(parseDrill(text, 'mine.yaml')).toMatchObject({ name: 'mine', steps: [{ name: '1. wait 1 s' }] });
   });
@@ -70,14 +70,14 @@ describe('the file of a drill', () => {
     [drill('  - wait: 1 s', 'expect:\n  write gap: 5'), 'line 5: "write gap" must be a duration with a unit'],
     [drill('  - wait: 1 s', 'budget: 3 h'), '"budget" must be at most 1 h'],
     [drill('  - wait: "1 s'), 'line '],
-  ])('%j is refused with the place', (text, message) => expect(refusal(text)).toContain(message));
+  ])('%j is refused with its line or cause', (text, message) => expect(refusal(text)).toContain(message));
 
-  it('is right for all that are shipped', () => {
+  it('parses without errors for every built-in drill', () => {
     for (const text of builtInDrills) expect(refusal(text)).toBe('taken');
   });
 });
 
-it('draws a time by the seed', () => {
+it('a duration range yields values within the range that vary with the seed', () => {
   const duration = parseDuration('1.5 – 3 s');
   const drawn = Array.from({ length: 50 }, (_, seed) =>
     randomDurationMs('kind' in duration ? { fromMs: 0, toMs: 0 } : duration, new Random(seed)),

@@ -9,7 +9,7 @@ const drill = (rest: string, steps = '{wait: 1 s}') =>
   parseDrill(`name: mine\nsteps: [${steps}]\n${rest}`, 'mine.yaml');
 const LOCK_STEP = '{pause client: lock holder, for: 2 s}';
 
-describe('the file', () => {
+describe('a drill file', () => {
   test.for([
     ['expect: {leader changes: N}', 199, 200],
     ['expect: {p99 latency: N ms}', 1400, 1401],
@@ -24,19 +24,19 @@ describe('the file', () => {
     ['budget: N ms', 3_600_000, 3_600_001],
     ['budget: N ms', 1000, 999],
     ['expect: {lost writes: N}', 0, 1],
-  ] as const)('takes "%s" with %i and not with %i', ([entry, taken, refused]) => {
+  ] as const)('accepts "%s" with %i but not with %i', ([entry, taken, refused]) => {
     expect(() => drill(entry.replace('N', String(taken)))).not.toThrow();
     expect(() => drill(entry.replace('N', String(refused)))).toThrow('mine.yaml, line 3');
   });
 
-  test('takes 300 steps and not 301, however they are repeated', () => {
+  test('accepts 300 steps but not 301, however they are repeated', () => {
     const repeated = (times: number) => `{repeat: ${times}, steps: [{wait: 1 s}]}`;
     expect(drill('', repeated(300)).steps).toHaveLength(300);
     for (const steps of [repeated(301), `${repeated(300)}, {wait: 1 s}`, `{repeat: 7, steps: [${repeated(43)}]}`])
       expect(() => drill('', steps)).toThrow('300');
   });
 
-  test('takes a name of 63 characters and not of 64', () => {
+  test('accepts a name of 63 characters but not of 64', () => {
     const named = (length: number) => () =>
       parseDrill(`name: ${'a'.repeat(length)}\nsteps: [{wait: 1 s}]`, 'mine.yaml');
     expect(named(63)).not.toThrow();
@@ -44,7 +44,7 @@ describe('the file', () => {
   });
 });
 
-describe('the verdict', () => {
+describe('the verdict of a drill', () => {
   const clean: DrillMetrics = {
     operations: 1000,
     writes: 500,
@@ -82,7 +82,7 @@ describe('the verdict', () => {
     expect([most, most + 1].map((seen) => verdict(limits, { [figure]: seen }))).toEqual(['pass', 'fail']);
   });
 
-  test.for(['watches', 'leases'])('depends on the %s, although the file does not name them', (figure) => {
+  test.for(['watches', 'leases'])('depends on the checks of %s, even if the file omits them', (figure) => {
     const verdicts = [1, null].map((violations) => verdict('', { [figure]: { checks: 1, violations, first: null } }));
     expect(verdicts).toEqual(['fail', 'unknown']);
   });

@@ -26,7 +26,7 @@ const savedIn = (store: FleetStore) =>
     .map(({ text }) => text);
 const failure = (facts: object) => expect.objectContaining({ failure: expect.objectContaining(facts) });
 
-it('overwrites a saved drill only on request', () => {
+it('a saved drill is overwritten only on request', () => {
   const store = emptyStore();
   saveDrill(store, drill('mine'));
   saveDrill(store, drill('mine'));
@@ -41,7 +41,7 @@ it('overwrites a saved drill only on request', () => {
   expect(savedIn(store)).toEqual([]);
 });
 
-it('saves no invalid drill, and leaves the shipped ones alone', () => {
+it('an invalid drill is not saved, and a built-in drill cannot be replaced or deleted', () => {
   const store = emptyStore();
   expect(() => saveDrill(store, drill('mine', -1))).toThrow(failure({ kind: 'drillInvalid', line: 2 }));
   expect(() => saveDrill(store, { ...drill('chain'), replace: true })).toThrow(
@@ -51,6 +51,6 @@ it('saves no invalid drill, and leaves the shipped ones alone', () => {
   expect(savedIn(store)).toEqual([]);
 });
 
-it('has a question for every built-in drill', () => {
+it('every built-in drill states the question that it answers', () => {
   expect(listBuiltInDrills().filter(({ question }) => !question?.endsWith('?'))).toEqual([]);
 });

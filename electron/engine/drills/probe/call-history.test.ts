@@ -20,7 +20,7 @@ async function figuresWith(kept: readonly string[] | null) {
   return { ...new ProbeCallStats(() => 0).figures(), watches: intact, leases: intact, leaderChanges: 0, ...judged };
 }
 
-it('finds a lost write that was overwritten before anybody read it', async () => {
+it('the history check finds a lost write that was overwritten before any client read it', async () => {
   expect(await figuresWith(['b'])).toMatchObject({
     lostWrites: 1,
     counterexample: [{ client: 'writer 1' }, { client: 'final read', text: 'get receipts/a → nothing' }],

@@ -15,7 +15,7 @@ it.each([
   [[2, 4, 4, 5], 1, 'n repeated revision 4'],
   [[2, 5, 4], 1, 'n sent revision 4 after 5'],
   [[2, 3, 4, 5], 1, 'n sent a change at revision 3 that the cluster does not hold'],
-])('judges a watch that got %j of the revisions 2, 4 and 5', (revisions, violations, first) => {
+])('the watch check judges a watch that received %j instead of 2, 4 and 5', (revisions, violations, first) => {
   const events = revisions.map((revision) => ({ key: 'k', revision, node: 'n' }));
   const written = new Map([1, 2, 4, 5].map((revision) => [revision, 'k']));
   expect(judgeWatchGuarantee({ events, excused: [{ from: 0, to: 2 }] }, written)).toMatchObject({ violations, first });
@@ -27,7 +27,7 @@ it.each([
   ['end because the renewal is slow', { lastsMs: 2000, renewalMs: 2100, drillMs: 5000 }, null],
   ['are renewed in time only after the drill', { lastsMs: 2000, renewalMs: 900, drillMs: 5000 }, 0],
   ['are younger than their first renewal', { lastsMs: 2000, renewalMs: 10, drillMs: 100 }, 0],
-])('judges leases that %s', async (_, { lastsMs, renewalMs, drillMs }, violations) => {
+])('the lease check judges leases that %s', async (_, { lastsMs, renewalMs, drillMs }, violations) => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -47,7 +47,7 @@ it.each([
   expect(checked.violations).toBe(violations);
 });
 
-it('counts a stall of 10 s in 27 as 10 failed calls in 27', async () => {
+it('the load generator counts a 10 s stall in a 27 s run as 100 failed calls of 270', async () => {
   let nowMs = 0;
   const log = new ProbeCallStats(() => nowMs);
   const stall = Promise.withResolvers<never>();
@@ -62,7 +62,7 @@ it('counts a stall of 10 s in 27 as 10 failed calls in 27', async () => {
   expect(log.figures()).toMatchObject({ operations: 270, errors: 100 });
 });
 
-it('does not blame the cluster for a console that is too slow for the rate, and keeps that console responsive', async () => {
+it("a console that is too slow for the load's rate gives the verdict unknown, and stays responsive", async () => {
   let nowMs = 0;
   const log = new ProbeCallStats(() => nowMs);
   const call = async () => (nowMs += 1) as never;
@@ -77,7 +77,7 @@ it('does not blame the cluster for a console that is too slow for the rate, and 
   expect(pause.mock.calls.length).toBeGreaterThanOrEqual(100);
 });
 
-it('refuses a load that the console or the quota cannot hold', () => {
+it("a drill's load is refused if it exceeds the console's limits or the cluster's quota", () => {
   const loadOf = (entries: string) => parseDrill(`name: a\nsteps: [{wait: 1 s}]\nload: {${entries}}`, 'a').load;
   for (const entries of ['rate: 0', 'rate: 5001', 'rate: 1, value size: big', 'rate: 33, value size: 1 MiB'])
     expect(() => loadOf(entries)).toThrow('line 3');

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ProbeCallStats } from './probe-log.ts';
 
-it('tells the longest time without a write, the one that goes on included', () => {
+it('the call statistics report the longest write gap, including one that is still open', () => {
   let now = 1000;
   const log = new ProbeCallStats(() => now);
   const write = (atMs: number) => log.answered({ calledAt: atMs - 5, returnedAt: (now = atMs), isWrite: true });
@@ -34,7 +34,7 @@ it('tells the longest time without a write, the one that goes on included', () =
   });
 });
 
-it('takes neither the time to connect for a write gap, nor calls that were held up for quick ones', () => {
+it('the call statistics exclude connection time from write gaps, and count calls that were held up', () => {
   let now = 0;
   const log = new ProbeCallStats(() => now, 100);
   for (const calledAt of [2000, 2400]) log.answered({ calledAt, returnedAt: (now = calledAt + 250), isWrite: true });

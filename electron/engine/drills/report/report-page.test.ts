@@ -43,7 +43,7 @@ const report: DrillReport = {
   previous: null,
 };
 
-it('keeps text as text, and loads nothing', () => {
+it('the HTML report of a drill escapes all text, and loads no external resources', () => {
   const { html } = drillReportPage(report);
   expect(html).toContain('&#60;script&#62;alert(1)&#60;/script&#62;');
   expect(html).toContain('&#34;because&#34; &#38; so on');
@@ -51,14 +51,14 @@ it('keeps text as text, and loads nothing', () => {
   expect(html).toContain("default-src 'none'");
 });
 
-it('shades the seconds in which a fault was held', () => {
+it("the report's chart shades the seconds in which a fault was active", () => {
   const chart = drillReportPage(report).pictures.find(({ title }) => title.startsWith('Acknowledged'))?.svg ?? '';
   const [, x, width] = /x="([\d.]+)" y="0" width="([\d.]+)" class="shade"/.exec(chart) ?? [];
   const placeOf = (label: string) => Number(new RegExp(`<text x="([\\d.]+)"[^>]*>${label}<`).exec(chart)?.[1] ?? -1);
   expect([Number(x), Number(x) + Number(width)]).toEqual([placeOf('1 s'), placeOf('3 s')]);
 });
 
-it('draws a gap that is shorter than a bar at its place and to scale', () => {
+it("the report's chart draws a write gap shorter than one bar at its position and to scale", () => {
   const writeGaps = [
     { fromMs: 1000, toMs: 1398 },
     { fromMs: 0, toMs: 110 },
@@ -71,7 +71,7 @@ it('draws a gap that is shorter than a bar at its place and to scale', () => {
   expect(chart.indexOf('class="shade"')).toBeGreaterThan(chart.indexOf('class="gap"'));
 });
 
-it('sets the prediction and the last run beside the figures', () => {
+it('the report shows the prediction and the previous run beside the measured figures', () => {
   const prediction = {
     ...report,
     figures: { ...figures, writeGapMs: 350 },
@@ -84,7 +84,7 @@ it('sets the prediction and the last run beside the figures', () => {
   expect(html).toContain('another version of the file.<br>Not simulated: x.');
 });
 
-it('tells late writes that were counted from those that are unknown', () => {
+it('the report distinguishes a count of late writes from an unknown count', () => {
   const prediction = { ...report, limits: [], isWhole: true };
   const previous = { ...report, isSameFile: true };
   const pageOf = (lateWrites: number) =>
@@ -95,7 +95,7 @@ it('tells late writes that were counted from those that are unknown', () => {
   expect(pageOf(0)).not.toContain('do not affect the verdict');
 });
 
-it('opens a report that 0.1.1 stored', () => {
+it('a drill report stored by 0.1.1 still opens', () => {
   const store = new FleetStore({ path: join(temporaryDisk(), 'fleet.db'), clock: () => 0 });
   const { writeGaps: _gaps, lateWrites: _late, ...old } = figures;
   const { clientWays: _ways, ...rest } = { ...report, figures: old };
@@ -111,7 +111,7 @@ it('opens a report that 0.1.1 stored', () => {
   store.close();
 });
 
-it('says which way the clients took, if that is known', () => {
+it('the report says whether the clients connected directly or through SSH, if that is known', () => {
   const pageOf = (...routes: ('direct' | 'ssh')[]) =>
     drillReportPage({ ...report, clientWays: routes.map((way, at) => ({ node: `node-${at + 1}`, way })) }).html;
   expect(pageOf('direct', 'direct')).toContain('The clients connected directly');
@@ -126,7 +126,7 @@ it.each([
   ['unknown', true, 'tests="2" failures="0" errors="1" skipped="0"'],
   ['aborted', true, 'tests="2" failures="0" errors="1" skipped="1"'],
   ['notInjected', true, 'tests="2" failures="0" errors="1" skipped="1"'],
-] as const)('is green in JUnit only if it passed: %s, %s', (verdict, holds, counts) => {
+] as const)('JUnit output is green only for a passed drill (verdict %s, holds: %s)', (verdict, holds, counts) => {
   const { junit } = drillReportPage({
     ...report,
     verdict,
@@ -137,7 +137,7 @@ it.each([
   expect(junit).not.toContain('<script');
 });
 
-it('lists a report from before there were probes, and compares a later run with it', () => {
+it('a report stored without application probes is still listed, and compared with a later run', () => {
   const dir = mkdtempSync(join(tmpdir(), 'sy-'));
   const store = new FleetStore({ path: join(dir, 'fleet.db'), clock: () => 0 });
   onTestFinished(() => {
@@ -155,13 +155,13 @@ it('lists a report from before there were probes, and compares a later run with 
   expect(html).toContain('<td>bad for 900 ms<td>&#60;script&#62;');
 });
 
-it('gives each run of a drill its own name in JUnit', () => {
+it('JUnit output gives each run of a repeated drill its own name', () => {
   const xml = toJunitXml(['a', 'b', 'a', 'a'].map((drill) => ({ drill, reason: 'left out' })));
   for (const names of [/(?<=<testsuite name=")[^"]+/g, /(?<=classname=")[^"]+/g])
     expect(xml.match(names)).toEqual(['a', 'b', 'a (run 2)', 'a (run 3)']);
 });
 
-it('does not show a spoiled drill as a failure of the series', () => {
+it('the page of a drill series counts an unknown verdict as no result, not as a failure', () => {
   const html = drillSeriesPage([
     { ...report, verdict: 'pass' },
     { ...report, verdict: 'unknown' },
@@ -169,7 +169,7 @@ it('does not show a spoiled drill as a failure of the series', () => {
   expect(html).toContain('<h1 class="unknown">1 of 2 drill runs passed on orders; 1 gave no result</h1>');
 });
 
-it('sums up several drills by drill and by application, and shows real incidents', () => {
+it('the page of a drill series summarizes by drill and by application, and shows real incidents', () => {
   const times = { longestBadMs: 4000, longestNotGoodMs: 4000, totalBadMs: 7000, slowestMs: [] };
   const probes = [{ name: 'shop', ...times, attempts: 9, afterHealing: 'good' as const, outages: [] }];
   const incidents = [{ cause: 'killed', title: 'Process killed', text: 'node-3 was killed', fromMs: 2000, toMs: 5000 }];

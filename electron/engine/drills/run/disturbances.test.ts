@@ -74,6 +74,6 @@ test.each([
   expect(summaryOf('write gap', 4000, { stall })).toMatch(summary);
 });
 
-test('flight records that were not read are not taken for a drill without incidents', () => {
+test('if the flight records were not read, the summary says that real incidents are unknown', () => {
   expect(summaryOf('write gap', 7000, { incidents: undefined })).toMatch(/^Pass.* not known whether a real incident/i);
 });

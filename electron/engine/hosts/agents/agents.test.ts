@@ -143,7 +143,7 @@ describe('a session with an agent', () => {
     ]);
   });
 
-  it('drops what a cloned host says of a node that belongs elsewhere', async () => {
+  it("ignores a cloned host's report of a node that belongs to another host", async () => {
     const fake = new FakeAgent();
     const { agents, samples, until } = fleet([fake]);
     open = agents;
@@ -157,7 +157,7 @@ describe('a session with an agent', () => {
     expect(samples[0]?.sample.nodes).toMatchObject([{ service: { nodeId } }]);
   });
 
-  it('greets, calls, and takes in what is pushed, dated on the engine’s clock', async () => {
+  it("makes calls, and receives samples and events with times converted to the engine's clock", async () => {
     const fake = new FakeAgent();
     const { agents, samples, events, until } = fleet([fake]);
     open = agents;
@@ -172,7 +172,7 @@ describe('a session with an agent', () => {
     expect([call, await answer]).toEqual(['listFaults', { faults: [], isComplete: true }]);
   });
 
-  it('waits longer each time for an agent that greets and dies, until one samples', async () => {
+  it('backs off further each time an agent exits after its greeting, until one sends a sample', async () => {
     const fakes = [1, 2, 3, 4].map(() => new FakeAgent());
     for (const [at, fake] of fakes.entries()) {
       fake.say(hello);
@@ -185,7 +185,7 @@ describe('a session with an agent', () => {
     expect(waits.slice(0, 4)).toEqual([250, 500, 250, 500]);
   });
 
-  it('keeps its channel when whoever listens to it fails', async () => {
+  it('keeps its channel if a listener throws', async () => {
     const fake = new FakeAgent();
     const { agents, samples, states, until } = fleet([fake]);
     open = agents;
@@ -221,7 +221,7 @@ describe('a session with an agent', () => {
     });
   });
 
-  it('opens the channel again after a loss; a change in flight is unknown, a question is not', async () => {
+  it('reconnects after a loss; only a change in flight, not a read, has an unknown outcome', async () => {
     const [first, second] = [new FakeAgent(), new FakeAgent()];
     const { agents, states, waits, warnings, until } = fleet([first, second]);
     open = agents;
@@ -259,7 +259,7 @@ describe('a session with an agent', () => {
     expect(warnings).toHaveLength(1);
   });
 
-  it('does not try a refused login again by itself, but at once when the host is attached anew', async () => {
+  it('does not retry a refused login by itself, but does at once when the host is attached again', async () => {
     const fake = new FakeAgent();
     const refused = new SshError({ kind: 'authFailed', problem: 'no key fits', host: 'alpha', nextStep: 'Give one.' });
     const { agents, states, waits, warnings, until } = fleet([refused, fake]);
@@ -283,7 +283,7 @@ describe('a session with an agent', () => {
     ['no JSON', 'Welcome to alpha!\n', 'badAnswer'],
     ['no greeting', `${JSON.stringify(sample(1))}\n`, 'badAnswer'],
     ['an endless line', 'x'.repeat((1 << 20) + 1), 'badAnswer'],
-  ])('ends a channel that speaks %s', async (_, text, kind) => {
+  ])('closes a channel on which it receives %s', async (_, text, kind) => {
     const fake = new FakeAgent();
     const { agents, states, until } = fleet([fake]);
     open = agents;
@@ -293,7 +293,7 @@ describe('a session with an agent', () => {
     await expect(agents.call(hostId, 'nodes', {})).rejects.toMatchObject({ kind: 'notConnected' });
   });
 
-  it('says that there is nobody to ask, and gives back the channel on close', async () => {
+  it('fails a call to an unattached host with notConnected, and releases the channel on close', async () => {
     const fake = new FakeAgent();
     const { agents, states, until } = fleet([fake]);
     await expect(agents.call('h-99999999', 'nodes', {})).rejects.toMatchObject({ kind: 'notConnected' });
@@ -304,7 +304,7 @@ describe('a session with an agent', () => {
     expect(agents.stateOf(hostId)).toBeNull();
   });
 
-  it('says how to go on where the host cannot run the agent', async () => {
+  it('advises applying the plan if the host cannot run the agent', async () => {
     const fake = new FakeAgent();
     const { agents, states, until } = fleet([fake]);
     fake.channel.stderr.push('sh: .synod/runtime/node-24/node: not found');
@@ -329,7 +329,7 @@ describe('a session with an agent', () => {
     await agents.close();
   });
 
-  it('works over a process (a scripted stand-in for the agent)', async () => {
+  it('receives a 900 kB reply from a child process that stands in for the agent', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'synod-agent-'));
     const script = join(dir, 'fake-agent.mjs');
     writeFileSync(
@@ -360,8 +360,8 @@ describe('a session with an agent', () => {
   });
 });
 
-describe('lines', () => {
-  it('come whole out of any pieces', () => {
+describe('LineReader', () => {
+  it('reassembles lines from any chunks, and throws for a line that is too long', () => {
     const reader = new LineReader(10);
     expect(reader.push(Buffer.from('a'))).toEqual([]);
     expect(reader.push(Buffer.from('b\n\ncd\ne'))).toEqual(['ab', '', 'cd']);

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { ClockOffset } from './clock-offset.ts';
 
-describe('the offset of a host’s clock', () => {
-  it('takes the sample that travelled fastest, and does not say how well it knows', () => {
+describe("the estimate of a host's clock offset", () => {
+  it('uses the sample with the least delay, and has no error bound without a round trip', () => {
     const offset = new ClockOffset();
     expect([offset.offsetMs, offset.doubtMs]).toEqual([null, null]);
     for (const delay of [40, 3, 90]) offset.observe(1000 + 500, 1000 + delay);
@@ -12,7 +12,7 @@ describe('the offset of a host’s clock', () => {
     expect(offset.doubtMs).toBeNull();
   });
 
-  it('knows the offset to half a round trip once it was asked for', () => {
+  it("is accurate to half a round trip once the host's clock was queried", () => {
     const offset = new ClockOffset();
     offset.ask({ sentAtUnixMs: 1000, hostUnixMs: 6010, receivedAtUnixMs: 1020 });
     expect([offset.offsetMs, offset.doubtMs]).toEqual([5000, 11]);
@@ -21,7 +21,7 @@ describe('the offset of a host’s clock', () => {
     expect(offset.doubtMs).toBeCloseTo(3, 1);
   });
 
-  it('follows a clock that is set back or forth', () => {
+  it('follows a clock that is set back or forward', () => {
     const offset = new ClockOffset();
     offset.observe(10_000, 10_001);
     offset.observe(5000, 11_001);
@@ -30,7 +30,7 @@ describe('the offset of a host’s clock', () => {
     expect(offset.offsetMs).toBe(77_999);
   });
 
-  it('notices a clock that is set by less than a delay could explain', () => {
+  it('notices a small clock step, and has no error bound until the next query', () => {
     const offset = new ClockOffset();
     offset.ask({ sentAtUnixMs: 1000, hostUnixMs: 1001, receivedAtUnixMs: 1002 });
     offset.observe(2500, 2000);
@@ -39,7 +39,7 @@ describe('the offset of a host’s clock', () => {
     expect(Math.abs((offset.offsetMs ?? 0) - 500)).toBeLessThanOrEqual(offset.doubtMs ?? 0);
   });
 
-  it('knows less as time goes by without an answer', () => {
+  it('has an error bound that grows with the time since the last query', () => {
     const offset = new ClockOffset();
     offset.ask({ sentAtUnixMs: 0, hostUnixMs: 1, receivedAtUnixMs: 2 });
     const before = offset.doubtMs ?? 0;
@@ -48,7 +48,7 @@ describe('the offset of a host’s clock', () => {
   });
 
   it.each([1, 2, 3, 4, 5, 6])(
-    'never claims more than it knows, whatever the delays and the drift (seed %i)',
+    'stays within its error bound, whatever the network delays and the clock drift (seed %i)',
     (seed) => {
       const random = new Random(seed);
       const next = () => random.next();

@@ -29,7 +29,7 @@ async function serve(node: SingleMachinePort, port = 0): Promise<{ port: number;
   return listening;
 }
 
-test('writes, reads back and pages through a prefix at one revision', async () => {
+test('the etcd client writes, reads back and pages through a prefix at one revision', async () => {
   const { port } = await serve(new SingleMachinePort());
   const etcd = client(port);
   for (let at = 0; at < 7; at++) await etcd.put(`p/${at}`, `v${at}`);
@@ -45,7 +45,7 @@ test('writes, reads back and pages through a prefix at one revision', async () =
   expect((await etcd.status()).raftAppliedIndex).toBe(10n);
 });
 
-test('many large values at once pass over one connection', async () => {
+test('the etcd client sends 24 values of 1 MiB concurrently over one connection', async () => {
   const { port } = await serve(new SingleMachinePort());
   const etcd = client(port, 10_000);
   // Encoding the values would use up the time for connecting.
@@ -56,12 +56,12 @@ test('many large values at once pass over one connection', async () => {
   expect(all.kvs.map((pair) => pair.value.length)).toEqual(Array<number>(24).fill(1 << 20));
 });
 
-test('a request that the node refuses is refused', async () => {
+test('a request that the node rejects fails with the kind refused', async () => {
   const { port } = await serve(new SingleMachinePort());
   await expect(client(port).put('', 'x')).rejects.toMatchObject({ kind: 'refused', code: 3 });
 });
 
-test('no leader is unavailable; a lost leader leaves the outcome open', async () => {
+test('a put is unavailable without a leader, and has an unknown outcome if the leader is lost meanwhile', async () => {
   const node = new SingleMachinePort();
   const { port } = await serve(node);
   const etcd = client(port);
@@ -84,7 +84,7 @@ test('a refused connection is notSent, and the next call connects again', async 
   await etcd.put('a', '3');
 });
 
-test('a client without a certificate of the cluster is notSent; one with it comes in', async () => {
+test("a put succeeds with a certificate of the cluster's CA, and fails as notSent with another CA's", async () => {
   const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
   const leaf = await issueCertificate(authority, clientApiLeafRequest('n-aaaaaaaa', '127.0.0.1'), Date.now());
   const operator = await issueCertificate(authority, operatorLeafRequest(), Date.now());
@@ -108,7 +108,7 @@ test('a client without a certificate of the cluster is notSent; one with it come
   await expect(other.put('a', '2')).rejects.toMatchObject({ kind: 'notSent' });
 });
 
-test('a peer that never answers is a timeout once connected and the connection is given up', async () => {
+test('a call to a server that connects but never answers times out, and the next call reconnects', async () => {
   const sockets: net.Socket[] = [];
   const silent = net.createServer((socket) => {
     sockets.push(socket.on('error', () => {}));

@@ -15,7 +15,7 @@ async function silentPort(): Promise<number> {
 }
 
 it.skipIf(process.platform !== 'linux').for(['http', 'https'])(
-  'gives up on a silent host after its own time, not after that of the system (%s)',
+  "a connection to a silent host fails at the channel's own timeout, not the system's (%s)",
   async (scheme) => {
     const endpoint = `${scheme}://127.0.0.1:${await silentPort()}`;
     const channel = new GrpcChannel({ endpoint, tls: null }, { connectMs: 50, callMs: 50 });
@@ -63,17 +63,17 @@ describe.skipIf(process.platform !== 'linux')('an endpoint with a tunnel', () =>
     return seen;
   }
 
-  it('does not open it while the port works', async () => {
+  it('does not open the tunnel while the direct port works', async () => {
     const { port } = await listening();
     expect(await open({ port, farPort: port, afterMs: NEVER_MS })).toEqual(['direct']);
   });
 
-  it('takes it without waiting for the timeout of a port that drops packets', async () => {
+  it('uses the tunnel without waiting for the timeout of a port that drops packets', async () => {
     const to = { port: await silentPort(), farPort: (await listening()).port };
     expect(await open({ ...to, afterMs: 1 })).toEqual(['opened', 'tunnel']);
   });
 
-  it('takes it at once if the port refuses, unless the route is fixed', async () => {
+  it('uses the tunnel at once if the port refuses, unless the route is fixed', async () => {
     const to = { farPort: (await listening()).port, port: await closedPort(), afterMs: NEVER_MS };
     expect(await open(to)).toEqual(['opened', 'tunnel']);
     await expect(open({ ...to, only: 'direct' })).rejects.toThrow(/the connection was refused$/);

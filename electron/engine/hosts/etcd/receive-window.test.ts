@@ -4,7 +4,7 @@ import { createReceiveWindowTuner, MAX_RECEIVE_WINDOW_BYTES } from './receive-wi
 it.each([
   { bytesPerMs: 100, window: 128 * 1024 },
   { bytesPerMs: 100_000, window: MAX_RECEIVE_WINDOW_BYTES },
-])('grows to $window bytes on a line of $bytesPerMs bytes a millisecond', ({ bytesPerMs, window }) => {
+])('the receive window grows to $window bytes at $bytesPerMs bytes per ms', ({ bytesPerMs, window }) => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const sizes: number[] = [];

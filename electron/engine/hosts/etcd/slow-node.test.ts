@@ -33,21 +33,21 @@ async function call({ isPatient }: { isPatient: boolean }) {
   return { result, write, pass, end: () => stream.end() };
 }
 
-it('waits as long as bytes arrive', async () => {
+it('a gRPC call does not time out as long as bytes arrive', async () => {
   const { result, write, pass, end } = await call({ isPatient: false });
   for (const letter of 'slow') await write(letter).then(() => pass(3));
   end();
   expect(await result).toBe('slow');
 });
 
-it('says how far an answer had come when it stopped', async () => {
+it('the timeout of a stalled gRPC response says how many bytes had arrived', async () => {
   const { result, pass } = await call({ isPatient: false });
   await pass(4);
   const message = expect.stringContaining('the response stopped for 4000 ms after 5 B');
   expect(await result).toMatchObject({ kind: 'timeout', isSilence: true, message });
 });
 
-it('waits longer for a node that answers pings, but not for ever', async () => {
+it('a patient gRPC call waits longer for a node that answers pings, but still times out', async () => {
   const { result, pass } = await call({ isPatient: true });
   await pass(30);
   expect(await Promise.race([result, Promise.resolve('waits')])).toBe('waits');

@@ -65,22 +65,22 @@ function synods({ groups, hosts }: ParsedInventory, { files }: Sample) {
 
 const listedBy = (name: string) => ansibles(recording.listed[name] ?? { groups: {}, hostvars: {} });
 
-describe(`like ${recording.version}`, () => {
-  it('was recorded for these samples; otherwise run test/fixtures/inventories/main.ts', () => {
+describe(`the inventory reader, compared with a recording of ${recording.version},`, () => {
+  it('has a recording of the current samples; otherwise run test/fixtures/inventories/main.ts', () => {
     expect(recording.samplesDigest).toBe(samplesDigest);
   });
 
-  it.for(Object.entries(samples))('hosts, groups and variables: %s', async ([name, sample]) => {
+  it.for(Object.entries(samples))('finds the same hosts, groups and variables: %s', async ([name, sample]) => {
     expect(synods(await read(sample.inventory, sample.files), sample)).toEqual(listedBy(name));
   });
 
-  it.for(Object.entries(samples))('the output of ansible-inventory --list: %s', async ([name, sample]) => {
+  it.for(Object.entries(samples))('reads the output of ansible-inventory --list: %s', async ([name, sample]) => {
     const { hostvars, groups } = recording.listed[name] as Listed;
     const files = { 'listed.json': JSON.stringify({ _meta: { hostvars }, ...groups }, null, 4) };
     expect(synods(await read('listed.json', files), sample)).toEqual(listedBy(name));
   });
 
-  it('logs in with the settings that ssh gets', async () => {
+  it('derives the same SSH login settings', async () => {
     const { hosts } = await read(samples.logins.inventory, samples.logins.files);
     const logins = hosts.map((host) => {
       const { address, port, user, keyFile, via } = inventoryLogin(host, {});
@@ -104,7 +104,7 @@ const saved: Record<string, (text: string) => Uint8Array> = {
   'a byte order mark and no-break spaces': (text) => Buffer.from(`\ufeff${text.replaceAll(' ', '\u00a0')}`),
 };
 
-it.for(Object.entries(saved))('reads files in %s', async ([, save]) => {
+it.for(Object.entries(saved))('an inventory that is saved with %s is read the same', async ([, save]) => {
   for (const name of ['ini', 'yaml', 'folder'] as const) {
     const sample: Sample = samples[name];
     const files = Object.entries(sample.files).map(([path, text]) => [path, save(text)]);
@@ -112,7 +112,7 @@ it.for(Object.entries(saved))('reads files in %s', async ([, save]) => {
   }
 });
 
-it('names the entries that it skips', async () => {
+it('the inventory reader warns with the line of each entry that it skips', async () => {
   const lines = async ({ inventory, files }: Sample) =>
     (await read(inventory, files)).warnings.map((one) => /line (\d+)/.exec(one)?.[1]);
   expect(await lines(samples.ini)).toEqual(['30']);
@@ -124,13 +124,13 @@ it.for([
   ['hosts', 'db:\n  hosts: db1 ansible_password=hunter2\n', 'line 2: found a variable where'],
   ['hosts', '```yaml\ndb:\n```\n', 'line 1: remove the ```'],
   ['hosts', Buffer.from('[db]\n\xf1\xe5\xf0\xe2\n', 'latin1'), 'line 2: the text is not in UTF-8'],
-] as const)('refuses what is no name of a host', async ([name, text, says]) => {
+] as const)('an inventory line that is not a host name is refused without its value', async ([name, text, says]) => {
   const failure = await refusalOf(name, text);
   expect(failure?.message).toContain(says);
   expect(JSON.stringify(failure)).not.toContain('hunter2');
 });
 
-describe('what only Ansible can read', () => {
+describe('a source that only Ansible can read:', () => {
   const vault = '$ANSIBLE_VAULT;1.1;AES256\n3030\n';
   const unread = {
     'cloud.py': ['#!/usr/bin/env python3\n', 'script'],
@@ -139,7 +139,7 @@ describe('what only Ansible can read', () => {
     secret: [vault, 'Vault'],
   } as const;
 
-  it.for(Object.entries(unread))('%s is refused alone, and named in a folder', async ([name, [text, says]]) => {
+  it.for(Object.entries(unread))('%s is refused alone, and warned of in a folder', async ([name, [text, says]]) => {
     expect(await refusalOf(name, text)).toMatchObject({
       message: expect.stringContaining(says),
       nextStep: expect.stringContaining('ansible-inventory -i'),
@@ -149,7 +149,7 @@ describe('what only Ansible can read', () => {
     expect(warnings).toEqual([expect.stringMatching(`${name}: .*${says}`)]);
   });
 
-  it('an encrypted file of variables is named, and the others count', async () => {
+  it('an encrypted variables file gives a warning, and the other files still apply', async () => {
     const files = { hosts: 'db1\n', 'group_vars/all/main': 'ansible_user: ops\n', 'group_vars/all/vault': vault };
     const { hosts, warnings } = await read('hosts', files);
     expect(hosts[0]?.variable('ansible_user')?.value).toBe('ops');
@@ -157,11 +157,11 @@ describe('what only Ansible can read', () => {
   });
 });
 
-describe('limits', () => {
+describe('the inventory reader', () => {
   const times = (count: number, line: (at: number) => string) =>
     Array.from({ length: count }, (_, at) => line(at)).join('');
 
-  it('takes 10,000 hosts, and a chain of 10,000 groups', async () => {
+  it('accepts 10,000 hosts, and a chain of 10,000 groups', async () => {
     expect((await read('hosts', { hosts: 'db[1:100]-[1:100]\n' })).hosts).toHaveLength(10_000);
     const chain = `${times(9999, (at) => `[g${at}:children]\ng${at + 1}\n`)}[g9999]\ndb1\n`;
     expect((await read('hosts', { hosts: chain })).hosts[0]?.groups).toHaveLength(10_000);
@@ -185,11 +185,11 @@ describe('limits', () => {
     ['nesting', () => `a: ${'['.repeat(5000)}`, '64 levels deep'],
     ['bytes', () => '#'.repeat(MAX_INVENTORY_BYTES + 1), '4 MiB'],
     ['a name', () => 'a'.repeat(254), '253 characters'],
-  ])('%s', async ([, text, says]) => {
+  ])('refuses input that exceeds its limit on %s', async ([, text, says]) => {
     expect((await refusalOf('hosts', text()))?.message).toContain(says);
   });
 
-  it('ends in a folder that links to itself', async () => {
+  it('stops at its depth limit in a directory that links to itself', async () => {
     const folder = mkdtempSync(join(root, 'loop-'));
     symlinkSync('.', join(folder, 'again'));
     expect((await refusal(readInventory(folder)))?.message).toContain('16 levels deep');
@@ -221,12 +221,12 @@ describe('the output of ansible-inventory --list', () => {
     expect(hosts.map(({ variable }) => variable('note')?.value)).toEqual(texts);
   });
 
-  it.for([0, MAX_INVENTORY_BYTES])('names a warning that was saved with it and %i spaces', async (spaces) => {
+  it.for([0, MAX_INVENTORY_BYTES])('is refused if a warning precedes it (%i trailing spaces)', async (spaces) => {
     const text = `[WARNING]: Invalid characters were found in group names\n${listing({})}${' '.repeat(spaces)}`;
     expect((await refusalOf('listed.json', text))?.message).toContain('begins with a warning from Ansible');
   });
 
-  it('keeps the variables of a host from a group of the same name, and unwraps unsafe text', async () => {
+  it("keeps a host's variables apart from a group of the same name, and unwraps __ansible_unsafe text", async () => {
     const text = listing({ db: ['db', 'other'] }, { db: { ansible_host: { __ansible_unsafe: '10.0.0.1' } } });
     const { hosts } = await read('listed.json', { 'listed.json': text });
     expect(hosts.map(({ name, groups, variable }) => [name, groups, variable('ansible_host')?.value])).toEqual([
@@ -243,7 +243,7 @@ describe('the output of ansible-inventory --list', () => {
     [listing({}, { a: 'secret' }), 'line 4: the variables of a host must be a map'],
     [listing({}, []), 'line 3: hostvars must be a map'],
     [listing({ db: { hosts: ['a'] } }).slice(0, -9), 'this is not valid YAML'],
-  ] as const)('is refused with the place and the cause (%#)', async ([text, message]) => {
+  ] as const)('is refused with the line and the cause if it is malformed (%#)', async ([text, message]) => {
     expect((await refusalOf('listed.json', text))?.message).toMatch(new RegExp(`listed.json, .*${message}`));
   });
 });

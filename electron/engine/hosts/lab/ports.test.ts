@@ -11,7 +11,7 @@ async function reserve(candidates?: string[]): Promise<LabNetwork> {
 
 const firstAddressOf = (network: LabNetwork) => network.addressOf(1).replace(/\d+$/, '1');
 
-it('passes over the network of a lab that is being created, and of one that is up', async () => {
+it('a new lab skips the loopback network of a lab that is being created or is running', async () => {
   const [starting, up, free] = [await reserve(), await reserve(), await reserve()];
   const host = createServer().listen(0, up.addressOf(2));
   onTestFinished(() => void host.close());
@@ -22,10 +22,10 @@ it('passes over the network of a lab that is being created, and of one that is u
   expect(chosen.addressOf(1)).toBe(free.addressOf(1));
 });
 
-it('gives all hosts one address if no network can be had', async () => {
+it('a lab gives all hosts 127.0.0.1 if no loopback network is free', async () => {
   expect((await reserve([])).addressOf(3)).toBe('127.0.0.1');
 });
 
-it("lets an earlier release's lab grow in its network", () => {
+it('a lab from an earlier release gets further addresses in its own network', () => {
   expect(labNetworkOf('127.0.0.11').addressOf(4)).toBe('127.0.0.14');
 });

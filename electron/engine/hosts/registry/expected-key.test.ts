@@ -24,11 +24,11 @@ it.for([
   ['by that key', { trusted: ['ed25519'], onHost: [] }],
   ['by its key of another type', { trusted: ['ecdsa'], onHost: ['ecdsa', 'ed25519'] }],
   ['by a certificate', { trusted: [], onHost: ['ed25519'] }],
-] satisfies [string, Parameters<typeof compare>[0]][])('takes the key of a host that is trusted %s', ([, keys]) =>
+] satisfies [string, Parameters<typeof compare>[0]][])('the expected key of a host trusted %s passes', ([, keys]) =>
   expect(compare(keys)).resolves.toBeUndefined(),
 );
 
-it('refuses a key that the host does not have', () =>
+it('an expected host key that the host does not have is refused', () =>
   expect(compare({ trusted: ['ecdsa'], onHost: ['ecdsa', 'rsa'] })).rejects.toMatchObject({
     failure: { kind: 'hostKeyMismatch' },
   }));

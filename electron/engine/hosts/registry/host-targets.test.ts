@@ -42,11 +42,11 @@ async function workFor(layout: string, hosts: number): Promise<number> {
   return read.mock.calls.length + glob.mock.calls.length + split.mock.calls.length;
 }
 
-it.for(Object.keys(layouts))('lists ten times the hosts with ten times the work: %s', async (layout) => {
+it.for(Object.keys(layouts))('listing ten times the SSH hosts takes at most ten times the work: %s', async (layout) => {
   expect(await workFor(layout, 200)).toBeLessThanOrEqual(10 * (await workFor(layout, 20)));
 });
 
-it('logs in with what a command has listed, while consoles and other commands see changes', async () => {
+it('a command keeps the SSH configuration that it listed, while consoles and other commands see changes', async () => {
   let text = 'Host db\n Port 1\n HostKeyAlias first\n';
   const read = async (path: string) => (path === '/config' ? text : null);
   const world = localSshConfigEnvironment({ home: '/home', files: [{ path: '/config', kind: 'user' }], read });

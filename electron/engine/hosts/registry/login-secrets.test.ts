@@ -4,7 +4,7 @@ import { PromptQueue } from './prompts.ts';
 import { memorySecretStore } from './secrets.ts';
 
 it.for([['new'], [null]] as const)(
-  'keeps the secret of a host where another login is tried in vain with %s',
+  "a host's stored secret is kept if trying another login with the secret %s fails",
   async ([secret]) => {
     const host = { hostId: 'h-aaaaaaaa', name: 'db1' };
     const live = memorySecretStore();

@@ -19,7 +19,7 @@ async function seenBy(prompts: PromptQueue, caller: EngineCaller): Promise<strin
   return [];
 }
 
-it("shows a command its own questions and the engine's, and a console all of them", async () => {
+it("a command sees its own prompts and the engine's, and a console sees all prompts", async () => {
   const prompts = new PromptQueue();
   const [one, other, console] = [arrives(), arrives(), arrives({ isConsole: true })];
   void onBehalfOf(one, () => ask(prompts, 'one'));
@@ -30,12 +30,12 @@ it("shows a command its own questions and the engine's, and a console all of the
   prompts.close();
 });
 
-it("does not let a script wait for an answer at another command's terminal", async () => {
+it("the prompt of a non-interactive command is declined, not shown at another command's terminal", async () => {
   arrives();
   expect(await onBehalfOf(arrives({ canAnswer: false }), () => ask(new PromptQueue(), 'cron'))).toBeNull();
 });
 
-it('passes on the question of a command that leaves, and declines it after the last one', async () => {
+it('the prompt of a command that exits passes to another, and is declined after the last one exits', async () => {
   const prompts = new PromptQueue();
   const [one, other] = [arrives(), arrives()];
   const leave = (caller: EngineCaller) => connectedCallers.delete(caller) && prompts.dismiss(caller);
@@ -46,7 +46,7 @@ it('passes on the question of a command that leaves, and declines it after the l
   expect(await answer).toBeNull();
 });
 
-it("keeps a person's question from other admins, until that person leaves", async () => {
+it("a person's prompt is hidden from other admins until that person leaves", async () => {
   const prompts = new PromptQueue();
   const as = <T>(name: string, work: () => T) => asPerson({ name, role: 'admin' }, work);
   const [ofAnn, ofBob] = [

@@ -8,14 +8,14 @@ const at = (state: Reachability['state'], sinceUnixMs: number): Reachability => 
   failure: null,
 });
 
-it('keeps a host unreachable during a retry, but waits for a first attempt and for a corrected login', () => {
+it('an unreachable host stays so during a retry, but a first attempt or a corrected login shows as connecting', () => {
   const states = (['unreachable', 'unknown', 'authFailed', 'hostKeyUnknown'] as const).map(
     (before) => nextReachability(at(before, 1000), at('connecting', 2000)).state,
   );
   expect(states).toEqual(['unreachable', 'connecting', 'connecting', 'connecting']);
 });
 
-it('counts the time without a host over all attempts, and the time with it from when it came back', () => {
+it("a host's unreachable time spans all retries, and its reachable time starts when it returns", () => {
   let seen = at('reachable', 1000);
   const since = (['unreachable', 'connecting', 'unreachable', 'connecting', 'reachable'] as const).map((state, n) => {
     const next = at(state, 2000 + n * 1000);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { layeredSecretStore, memorySecretStore } from './secrets.ts';
 
-it('remembers what the keyring refuses, and says why', async () => {
+it('the secret store keeps a secret in memory if the keyring refuses it, and reports why', async () => {
   const locked = {
     ...memorySecretStore(),
     persistent: true,
@@ -18,7 +18,7 @@ it('remembers what the keyring refuses, and says why', async () => {
   expect(await secrets.get('password:ops@db1')).toBeNull();
 });
 
-it('gives to the keyring only what was answered with "keep it"', async () => {
+it('the secret store writes to the keyring only the secrets that the user chose to keep', async () => {
   const keyring = memorySecretStore();
   const secrets = layeredSecretStore(keyring, () => {});
   await secrets.set('h-aaaaaaaa', 'for this run');

@@ -37,7 +37,7 @@ it.each([
   ['sudo-rs 0.2.5, Debian 13', 'sudo-rs: interactive authentication is required', 'password'],
   ['sudo-rs 0.2.14, by its source', 'sudo: interactive authentication is required', 'password'],
   ['sudo-rs 0.2.5, Debian 13', "sudo-rs: I'm sorry plain. I'm afraid I can't do that", 'none'],
-])('%s says to `sudo -n`: %s', async (_program, said, kind) => {
+])('the answer of %s to `sudo -n` is classified correctly: %s', async (_program, said, kind) => {
   expect(await findLoginRights(loginWhere(said))).toMatchObject({ kind });
 });
 
@@ -46,7 +46,7 @@ it.each([
   ['sudo-rs 0.2.5, Debian 13', "sudo-rs: I'm sorry plain. I'm afraid I can't do that", true],
   ['sudo 1.9.13p3, Debian 12', 'sudo: no password was provided', false],
   ['sudo-rs 0.2.5, Debian 13', 'sudo-rs: Maximum 3 incorrect authentication attempts', false],
-])('%s says to a password: %s', async (_program, said, isRefusal) => {
+])('the answer of %s to a password is classified correctly: %s', async (_program, said, isRefusal) => {
   const answer = await trySudoPassword(loginWhere(said), { kind: 'sudo', password: 'x', needsTerminal: false });
   expect(answer).toEqual(isRefusal ? { refusal: said.replace(/\.$/, '') } : 'wrong');
 });

@@ -5,7 +5,7 @@ import { sh } from './basics/shell-command.ts';
 import type { SshTarget } from './basics/target.ts';
 import { SshPool } from './pool.ts';
 
-it('opens no connection for work that comes after its end', async () => {
+it('the SSH pool opens no connection after it has ended', async () => {
   let connections = 0;
   const host = createServer((socket) => {
     connections += 1;

@@ -20,7 +20,7 @@ afterEach(() => rmSync(folder, { recursive: true }));
 const reading = (shell: RemoteScript['shell']): RemoteScript => ({ name: 'probe', effect: 'reads', shell });
 const changing = (shell: string): RemoteScript => ({ name: 'steps', effect: 'changes', shell });
 
-describe.for(['/bin/sh', '/bin/bash'].filter(existsSync))('a script for %s', (program) => {
+describe.for(['/bin/sh', '/bin/bash'].filter(existsSync))('a remote script run by %s', (program) => {
   /** This computer as a host. `session` gets the shell's command line, and returns what the host runs instead. */
   function host(session = (shell: string) => `exec ${shell}`): CommandExecutor {
     return {
@@ -55,7 +55,7 @@ describe.for(['/bin/sh', '/bin/bash'].filter(existsSync))('a script for %s', (pr
   });
 
   it.for(['echo a; exit 0; echo b', 'exec echo a', 'trap "echo a" EXIT', 'set -e; echo a # comment'])(
-    'may end as it likes: %s',
+    'succeeds however it ends: %s',
     async (script) => expect(await runRemoteScript(host(), reading(script))).toBe('a\n'),
   );
 
@@ -66,13 +66,13 @@ describe.for(['/bin/sh', '/bin/bash'].filter(existsSync))('a script for %s', (pr
       stderr: 'why\n',
     }));
 
-  it('takes data and streams its output unchanged', async () => {
+  it('receives stdin, and streams binary output unchanged', async () => {
     const stdoutTo = new PassThrough();
     await runRemoteScript(host(), reading({ command: sh`cat; printf '\\377\\000'`, stdin: 'a' }), { stdoutTo });
     expect([...(await buffer(stdoutTo))]).toEqual([97, 255, 0]);
   });
 
-  it('does nothing if it arrives in part, and shows none of its text', async () => {
+  it('does nothing if it arrives truncated, and the error shows none of its text', async () => {
     for (const bytes of [0, 21, 50, 60, 75, 80, 120, 170]) {
       const cutting = host((shell) => `dd bs=1 count=${bytes} 2>/dev/null | ${shell}`);
       const error = await runRemoteScript(cutting, changing("touch one\necho 'secret' >two")).catch(
@@ -84,7 +84,7 @@ describe.for(['/bin/sh', '/bin/bash'].filter(existsSync))('a script for %s', (pr
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it('is cut off if the end of its output is lost', async () => {
+  it('fails with scriptCutOff if the end of its output is lost', async () => {
     const losing = host((shell) => `${shell} | sed -n 1p`);
     for (const shell of ['echo a; echo b', { command: sh`echo a; echo b` }])
       await expect(runRemoteScript(losing, reading(shell))).rejects.toMatchObject({ kind: 'scriptCutOff' });
@@ -97,7 +97,7 @@ describe.for(['/bin/sh', '/bin/bash'].filter(existsSync))('a script for %s', (pr
     expect(error).toMatchObject({ kind: 'outcomeUnknown', stderr: expect.not.stringContaining('secret') });
   });
 
-  it('gets the signal that cancels it', async () => {
+  it('receives SIGTERM when it is cancelled', async () => {
     const [stdoutTo, cancel] = [new PassThrough(), new AbortController()];
     stdoutTo.once('data', () => cancel.abort());
     const script = changing('trap \'touch told; exit 1\' TERM; echo; while [ -d "$PWD" ]; do :; done');

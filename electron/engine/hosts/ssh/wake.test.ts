@@ -16,21 +16,21 @@ function watched() {
   return { world, pass };
 }
 
-it('sees nothing in looks that come in time or a little late', () => {
+it('the wake monitor reports nothing for polls that come on time or slightly late', () => {
   const { pass, world } = watched();
   expect([pass(WAKE_POLL_MS), pass(WAKE_POLL_MS * 2), pass(WAKE_POLL_MS)]).toEqual([false, false, false]);
   world.addresses.reverse();
   expect(pass(WAKE_POLL_MS)).toBe(false);
 });
 
-it('sees sleep by a clock that ran on and by one that did not, and a clock set back is none', () => {
+it('the wake monitor detects a sleep by either clock, but not a clock that is set back', () => {
   const { pass } = watched();
   expect(pass(WAKE_POLL_MS, 600_000)).toBe(true);
   expect(pass(600_000)).toBe(true);
   expect(pass(WAKE_POLL_MS, -600_000)).toBe(false);
 });
 
-it('sees another network once', () => {
+it('the wake monitor reports a change of network once', () => {
   const { pass, world } = watched();
   world.addresses = ['192.168.1.7'];
   expect([pass(WAKE_POLL_MS), pass(WAKE_POLL_MS)]).toEqual([true, false]);

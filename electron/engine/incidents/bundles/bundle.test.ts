@@ -30,10 +30,10 @@ const bundle: IncidentBundle = {
   ],
 };
 
-describe('a file from a stranger', () => {
+describe('an untrusted bundle file', () => {
   const packed = (changes: object) => gzipSync(JSON.stringify({ ...bundle, ...changes }));
 
-  it("refuses another program's JSON without parsing it, even if it quotes a bundle", async () => {
+  it("is refused without parsing if it is another program's JSON, even if that quotes a bundle", async () => {
     const log = JSON.stringify({ format: 'other', line: JSON.stringify({ format: bundle.format }) });
     using parse = vi.spyOn(JSON, 'parse');
     await expect(readBundle(new Blob([gzipSync(log)]))).rejects.toThrow('not an incident bundle');
@@ -42,7 +42,7 @@ describe('a file from a stranger', () => {
 
   it('is read if it is a bundle', async () => expect(await readBundle(new Blob([packed({})]))).toEqual(bundle));
 
-  it('gets a report and explicit values if 0.3.0 wrote it', async () => {
+  it('gets a report and the newer fields if 0.3.0 wrote it', async () => {
     const period = { fromUnixMs: bundle.fromUnixMs, toUnixMs: bundle.toUnixMs };
     const proof = (key: string) => ({ ...period, text: 'Writes stopped.', link: { kind: 'chart', keys: [key] } });
     const cause = { ...period, cause: 'slowDisk', title: 'Slow disk', text: '', nodeIds: [], hostIds: [] };
@@ -60,7 +60,7 @@ describe('a file from a stranger', () => {
     expect(faults).toMatchObject([{ kind: 'command', nodeIds: [] }]);
   });
 
-  it('is read if it was unpacked', async () => {
+  it('is read if it is uncompressed, also in UTF-16', async () => {
     expect(await readBundle(new Blob([JSON.stringify(bundle, null, 2)]))).toEqual(bundle);
     const fromWindows = Buffer.from(`\ufeff\r\n${JSON.stringify(bundle)}`, 'utf16le');
     expect(await readBundle(new Blob([fromWindows]))).toEqual(bundle);

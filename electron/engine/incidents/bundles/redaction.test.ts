@@ -30,7 +30,7 @@ const shown = (part: Declared, options = DEFAULT) => redacted({}, options, [part
 
 beforeEach(calmDown);
 
-describe('a string field', () => {
+describe('in a bundle, a string field', () => {
   it.for([DEFAULT, WITH_KEYS, ANONYMOUS])('is withheld until its kind is declared, with %j', (options) => {
     const schema = z.object({
       declared: stringOf('safe').max(9).optional(),
@@ -65,7 +65,7 @@ describe('a string field', () => {
     });
   });
 
-  it('gives sentences the same placeholder as the field that declares the name', () => {
+  it('that declares a name gets the same placeholder as that name gets in free text', () => {
     const schema = z.object({
       text: stringOf('text'),
       key: stringOf('key'),
@@ -116,7 +116,7 @@ describe('a string field', () => {
   });
 });
 
-describe('what leaves the computer', () => {
+describe('a redacted bundle', () => {
   const line = (sourceId: string, identifier: string | null, line: string) => ({
     sourceId,
     identifier,
@@ -135,7 +135,7 @@ describe('what leaves the computer', () => {
     ['a -----BEGIN EC PRIVATE KEY-----\nhunter2\n-----END EC PRIVATE KEY----- b', 'a [removed] b'],
   ])('%j', (text, wanted) => expect(clean({ journal: [line('n-1', null, text)] }).journal[0]?.line).toBe(wanted));
 
-  it("has only the system's own lines of a host's journal, and counts the others", () => {
+  it("keeps kernel lines of a host's journal, and only counts the lines that may contain commands", () => {
     const kept = line('h-1', 'kernel', 'Out of memory: Killed process 7');
     const others = [
       line('h-1', 'sudo', 'COMMAND=/bin/etcdctl put a hunter2'),
@@ -180,7 +180,7 @@ describe('what leaves the computer', () => {
     'roleGrant',
     'roleRevoke',
     'aLaterKind',
-  ])('has no key of a %s', (kind) => {
+  ])('has no key name from an audit entry of the kind %s', (kind) => {
     const actions = [{ kind, title: 'config/db', outcome: 'config/db', why: 'config/db' } as AuditEntry];
     expect(JSON.stringify(clean({ actions }).actions)).not.toContain('config/db');
   });
@@ -238,7 +238,7 @@ describe('what leaves the computer', () => {
     expect(clean(records)).toMatchObject(records);
   });
 
-  it('has no removed tls-san, even if it has no dot', () => {
+  it('hides a removed tls-san name, even if it has no dot', () => {
     const withNames = (...tlsSans: string[]) => ({ heartbeatMs: 50, electionTimeoutMs: 300, settings: { tlsSans } });
     const changes = describeSettingChanges(withNames('lb', 'vip'), { ...withNames(), settings: {} });
     const title = titleWithChanges('Configure orders', changes);
@@ -288,7 +288,7 @@ describe('what leaves the computer', () => {
     expect(replace(files)).toBe(files);
   });
 
-  it('has one name for each address, and keeps times and versions', () => {
+  it('uses one placeholder for each address, and keeps times and versions', () => {
     const replace = addressReplacer(['db1', 'db1.example.org']);
     expect(replace('192.0.2.1:22, 192.0.2.11 and 192.0.2.1.')).toBe('address-1:22, address-2 and address-1.');
     expect(replace('ops@DB1.example.org db1 db10')).toBe('ops@address-3 address-4 db10');

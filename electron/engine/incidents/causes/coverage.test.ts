@@ -27,7 +27,7 @@ test('short restarts do not explain a long outage', () => {
   });
 });
 
-test('the cause that covers more comes first', () => {
+test('of two causes, the one that covers more of the outage is listed first', () => {
   for (const sample of node(2).samples.slice(21, 33)) sample.isDiskFull = 1;
   for (const sample of node(3).samples.slice(24, 50)) sample.fsyncP50Ms = 900;
   expect(
@@ -51,7 +51,7 @@ test.each([
   expect(causes.filter(({ explains }) => explains)).toHaveLength(1);
 });
 
-test('a series of crashes is told to its end, and a slow commit between them does not replace its cause', () => {
+test('a series of crashes is reported to its end, and a slow commit between them does not replace its cause', () => {
   calmDown();
   const crashes = [18, 28, 38].map((second) => ({ fromUnixMs: at(second) - 300, toUnixMs: at(second) }));
   for (const { toUnixMs: atUnixMs } of crashes)
@@ -76,7 +76,7 @@ test.each([
   ['short snapshots under load', { writes: 9000, commitP99Ms: 120 }, 200, ['clientsLoad']],
   ['long snapshots under load', { writes: 9000, commitP99Ms: 120 }, 2000, ['clientsLoad', 'snapshot']],
   ['snapshots on a slow disk that clients do not notice', { fsyncP50Ms: 400 }, 200, ['slowDisk']],
-])('%s', (_, figures, ms, expected) => {
+])('the post-mortem names the expected causes for %s', (_, figures, ms, expected) => {
   calmDown();
   suffer([2], figures);
   for (const second of [22, 25, 28]) node(2).events.push({ atUnixMs: at(second), kind: 'snapshotTaken', text: '', ms });

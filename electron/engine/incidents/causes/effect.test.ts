@@ -10,7 +10,7 @@ const effect = () => explainIncident(facts, 'UTC').effect?.text;
 test.for([
   [7000, 'Writes stopped for 20 s from 14:02:14.'],
   [5, 'Writes stopped for 6 s from 14:02:21 (and 2 more times, 18 s in total).'],
-] as const)('a decision every 7 s, for writes that took %i ms', ([commitP50Ms, text]) => {
+] as const)('one decision every 7 s counts as one or several outages, for writes of %i ms', ([commitP50Ms, text]) => {
   for (const { samples } of facts.nodes)
     for (const [second, sample] of samples.slice(14, 35).entries())
       Object.assign(sample, {
@@ -22,7 +22,7 @@ test.for([
   expect(effect()).toBe(text);
 });
 
-test('a host that is gone and a disk that hung are an outage, also without waiting clients', () => {
+test('an unreachable host and a hung disk on another node are an outage, even without waiting clients', () => {
   Object.assign(node(3), { samples: [], problem: 'It is unreachable.' });
   hear(3, nothing);
   suffer([1, 2], { decidedUpTo: 600, writes: 0 });
@@ -30,7 +30,7 @@ test('a host that is gone and a disk that hung are an outage, also without waiti
   expect(effect()).toBe('Writes stopped for 8 s from 14:02:21.');
 });
 
-test('writes have stopped for all if one record is missing with its host, and another with a disk that hangs', () => {
+test('writes count as stopped if one record is missing with its host, and another with a hanging disk', () => {
   for (const slot of [2, 3]) Object.assign(node(slot), { samples: [], problem: 'It timed out.' });
   node(2).present = { ...present, writePendingMs: 40_000 };
   hear(3, nothing);
@@ -79,7 +79,7 @@ test.each([
   ['is idle', {}, 'Writes through node-2 stopped'],
   ['cannot commit', { undecidedSlots: 1 }, 'Writes stopped'],
   ['is not elected', { believedLeader: 0 }, 'Writes stopped'],
-])('the only writer waits for a follower while the leader %s', (_, leader, text) => {
+])('the effect when the only writer waits for a follower depends on the leader, which %s', (_, leader, text) => {
   suffer([1, 2, 3], { decidedUpTo: 600, writes: 0 });
   suffer([2], { pendingRequests: 1, longestSyncMs: 1500 });
   suffer([1], leader);
@@ -112,7 +112,7 @@ test('clients that move to other nodes are affected only until then, and the tim
   }
 });
 
-test('a node that is cut off affects no client if it has none', () => {
+test('a cut-off node without clients has no effect on clients', () => {
   for (const sample of node(2).samples) sample.writes = 0;
   suffer([2], { hasQuorum: 0 });
   expect(explainIncident(facts).effect).toBeNull();

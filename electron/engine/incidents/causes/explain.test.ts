@@ -14,7 +14,7 @@ test('a healthy period rules every cause out', () => {
   expect(ruledOut.map(({ cause }) => cause)).toEqual([...causeRules.keys()]);
 });
 
-test('what is ruled out has the measured figures, also on a busy host', () => {
+test('a ruled-out cause quotes the measured figures, also on a busy host', () => {
   for (const { samples } of facts.nodes)
     for (const sample of samples) Object.assign(sample, { longestPauseMs: 9, cpuWaitMs: 100 });
   const texts = explainIncident(facts)
@@ -24,7 +24,7 @@ test('what is ruled out has the measured figures, also on a busy host', () => {
   expect(texts).toContain('sync in any sample took at most 1 ms');
 });
 
-test('the slow disk is named, not the leader that waited for it', () => {
+test('the post-mortem blames the slow disk, not the leader that waited for it', () => {
   suffer([1], { commitP99Ms: 2000 });
   suffer([2], { fsyncP50Ms: 1900, longestSyncMs: 1950, deviceFlushMs: 1800 });
   end(3, 'stopped');
@@ -44,7 +44,7 @@ test('the slow disk is named, not the leader that waited for it', () => {
   );
 });
 
-test('a drill is named for the node that its fault killed and for its failover, and for no other node', () => {
+test("a drill's author is named for the node that its fault killed and for its failover, but no other node", () => {
   end(2, 'killed');
   end(3, 'killed');
   const period = { fromUnixMs: at(10), toUnixMs: at(50) };
@@ -81,7 +81,7 @@ test('the period of an incident is explained by that incident, not by something 
   );
 });
 
-test('of several faults, the one that held during the trouble is named first, not the longest', () => {
+test('of several faults, the one that was active during the problem is named first, not the longest', () => {
   suffer([1], { commitP99Ms: 800 });
   facts.faults = [
     { faultId: 'f-00000001', kind: 'command', nodeIds: [], title: 'long', fromUnixMs: at(1), toUnixMs: at(21) },
@@ -99,7 +99,7 @@ test('the evidence of a repeated cause says when it was repeated', () => {
   );
 });
 
-test('a slow sync on a fast device is told apart', () => {
+test('for a slow sync on a fast device, the post-mortem says that only the sync was slow', () => {
   suffer([2], { fsyncP50Ms: 200 });
   expect(explainIncident(facts).sentence).toContain('only the sync');
 });
@@ -112,7 +112,7 @@ test.each(['killed', 'failed', 'outOfMemory', 'hostRestarted'] as const)(
   },
 );
 
-test('two nodes down take the majority', () => {
+test('two killed nodes of three are reported as a lost majority that stopped writes', () => {
   end(2, 'killed');
   end(3, 'killed');
   suffer([1], { hasQuorum: 0, decidedUpTo: 600 });
@@ -126,14 +126,14 @@ test('writes have stopped if proposals wait, even while reads are answered', () 
   expect(explainIncident(facts, 'UTC').effect?.text).toBe('Writes stopped for 9 s from 14:02:21.');
 });
 
-test('a starved node measures slow syncs and round trips, and neither is blamed', () => {
+test('a CPU-starved node is the only cause, although it measures slow syncs and round trips', () => {
   suffer([2], { lateMs: 900, cpuWaitMs: 900, longestPauseMs: 95, fsyncP50Ms: 190, stolenRatio: 0.6 });
   hear(2, () => ({ roundTripMs: 180 }));
   expect(named()).toEqual(['cpuStarved 2']);
   expect(explainIncident(facts).sentence).toContain('the hypervisor took 60 %');
 });
 
-test('a short silence that a starved node hears does not blame the other end', () => {
+test('a short silence measured by a starved node is not blamed on the link, but a long one is', () => {
   suffer([2], { lateMs: 900, cpuWaitMs: 900, longestPauseMs: 95 });
   hear(3, (second) => (second < 2 ? nothing(second) : {}), [2]);
   expect(named()).toEqual(['cpuStarved 2']);
@@ -151,7 +151,7 @@ test('a long silence at a starved node that keeps stalling is not reported as a 
   expect(named().join()).toContain('linkCut');
 });
 
-test('a pause is found when it is over, and while it lasts', () => {
+test("a node's pause is detected both after it has ended and while it lasts", () => {
   hear(1, nothing);
   suffer([1], { spanMs: 10_000, lateMs: 9900, longestPauseMs: 9900, longestSyncMs: 9900 });
   node(1).samples.splice(21, 9);
@@ -160,7 +160,7 @@ test('a pause is found when it is over, and while it lasts', () => {
   expect(named()).toEqual(['paused 1']);
 });
 
-test('one cut link names both ends; two name the node that they share', () => {
+test('one cut link is blamed on both ends, and two cut links on the node that they share', () => {
   hear(2, nothing, [1]);
   expect(named()).toEqual(['linkCut 1 2']);
   expect(explainIncident(facts).sentence).toContain('nothing arrived from node-2 to node-1');
@@ -168,7 +168,7 @@ test('one cut link names both ends; two name the node that they share', () => {
   expect(named()).toEqual(['linkCut 2']);
 });
 
-test('two cuts with one good second between them are cuts, not loss', () => {
+test('two cuts with one good second between them are reported as cuts, not as packet loss', () => {
   const cut = (second: number) => ({ ...nothing(second), lostHeartbeats: second === 3 ? 80 : 0 });
   hear(3, (second) => (second === 4 || second === 9 ? {} : cut(second % 5)));
   expect(named()).toEqual(['linkCut 3']);
@@ -221,7 +221,7 @@ test.each([
   expect(explainIncident(facts).verdict).toBe(verdict);
 });
 
-test('a node without a record is not known, and a time without any rules nothing out', () => {
+test('a node without a flight record makes the verdict unknown, and a period without records rules nothing out', () => {
   hear(3, nothing);
   Object.assign(node(3), { samples: [], problem: 'db3 does not answer.' });
   expect(named()).toEqual(['unheard 3']);
@@ -263,12 +263,12 @@ test('without any record, a known fault is not called harmless', () => {
   );
 });
 
-test('a disk that is far slower than the waits for a CPU is a cause of its own', () => {
+test('a disk whose syncs take far longer than the waits for a CPU is a separate cause', () => {
   suffer([2], { lateMs: 600, cpuWaitMs: 700, longestPauseMs: 60, fsyncP50Ms: 1100 });
   expect(named()).toEqual(['slowDisk 2', 'cpuStarved 2']);
 });
 
-test('a member that was removed since is not known, so the period is not called quiet', () => {
+test('a period is unknown rather than quiet if a member has since been removed with its flight record', () => {
   facts.nodes.pop();
   expect(explainIncident(facts)).toMatchObject({
     verdict: 'unknown',
@@ -276,7 +276,7 @@ test('a member that was removed since is not known, so the period is not called 
   });
 });
 
-test('a fault that still holds is not said to hold in the future', () => {
+test('a fault that is still active is not reported as lasting into the future', () => {
   facts.faults = [
     { faultId: 'f-00000001', kind: 'command', nodeIds: [], title: 'a partition', fromUnixMs: at(20), toUnixMs: null },
   ];
@@ -284,7 +284,7 @@ test('a fault that still holds is not said to hold in the future', () => {
   expect(explainIncident({ ...facts, fromUnixMs: at(600), toUnixMs: at(900) }).causes).toEqual([]);
 });
 
-describe('considered', () => {
+describe('when the post-mortem rules causes out,', () => {
   beforeEach(calmDown);
 
   const ruledOut = () => explainIncident(facts).ruledOut.map(({ cause }) => cause);
@@ -314,7 +314,7 @@ describe('considered', () => {
     ['slowDisk', 'fsyncP50Ms'],
     ['diskFull', 'diskUsedRatio'],
     ['cpuStarved', 'cpuRunMs'],
-  ] as const)('%s is not ruled out if one node lacks %s', (cause, figure) => {
+  ] as const)('%s is not ruled out if one node lacks the metric %s', (cause, figure) => {
     for (const sample of node(2).samples) sample[figure] = null;
     expect(ruledOut()).not.toContain(cause);
   });

@@ -25,7 +25,7 @@ test('one late heartbeat after a silence is not a slow link', () => {
   expect(named()).toEqual(['unheard 2']);
 });
 
-test('the report makes no claim about writes that were not recorded', () => {
+test('with a flight record missing, the report claims no effect on writes, and gives a minimum write rate', () => {
   suffer([3], { lateMs: 900, cpuWaitMs: 900 });
   const { report } = explainIncident(facts);
   expect(report?.title).toBe('node-3 starved of CPU');
@@ -53,7 +53,7 @@ test('retransmissions to a dead host are not packet loss', () => {
   expect(named()).toEqual(['unheard 2']);
 });
 
-test('the longest of several outages is a lower bound', () => {
+test('with a flight record missing, the longest of several outages is reported as a lower bound', () => {
   suffer([3], { hasQuorum: 0 });
   Object.assign(node(3).samples[39] ?? {}, { longestPauseMs: 4000 });
   const figures = explainIncident(facts).report?.figures;
@@ -95,7 +95,7 @@ test.each([
   expect(named()).toEqual(['unheard 2']);
 });
 
-test('a node that was stopped and then replaced has not started again, and is not to be started', () => {
+test('a node that was stopped and then replaced is not reported as restarted, but as removed', () => {
   silenceAfter('nodeStop');
   Object.assign(node(2), { isRemoved: true, leftAtUnixMs: at(32) });
   for (const sample of facts.nodes.flatMap(({ samples }) => samples.slice(31)))
@@ -111,7 +111,7 @@ test('a node without a record was not down while its peers heard it', () => {
   expect(timeline()?.[0]).toContain('3 of 3 nodes were recorded as working or heard by a peer');
 });
 
-test('a count of failures is a lower bound, and never 0', () => {
+test('with a flight record missing, the count of failed requests is a lower bound, and never 0', () => {
   const failed = () => explainIncident(facts).report?.figures.find(({ label }) => label === 'Failed requests')?.value;
   suffer([3], { commitP99Ms: 900 });
   expect(failed()).toBe('none recorded');

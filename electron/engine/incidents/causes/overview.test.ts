@@ -16,7 +16,7 @@ function set(figures: Partial<RecordedSample>, from: number, to: number): void {
   for (const sample of node(3).samples.slice(from + 1, to + 1)) Object.assign(sample, figures);
 }
 
-test('the title and the duration include a node that is still down', () => {
+test("the post-mortem's title and duration include a node that is still down", () => {
   node(3).samples.length = 46;
   node(3).lastRun = { way: 'stopped', text: 'was stopped', agoMs: 15_000 };
   const { report } = between(15, 60);
@@ -32,7 +32,7 @@ test('the title and the duration include a node that is still down', () => {
 test.each([
   [60, 'another problem continues', '20 s', 'so far; ongoing: conditional writes kept failing'],
   [50, '1 other problem', '20 s', 'in total'],
-])('they include a problem of clients until second %i', (to, ending, value, note) => {
+])('the title and duration include a client problem that lasts until second %i', (to, ending, value, note) => {
   set({ failedComparisons: 5 }, to - 10, to);
   const { report } = between(15, 60);
   expect(report?.title.split('; ')[1]).toBe(ending);

@@ -34,7 +34,7 @@ function freeze(slot: number): void {
 const named = (part: 'reasons' | 'consequences' | 'others') =>
   incidentFindingsByRole(explainIncident(facts))[part].map(({ cause }) => cause);
 
-it('tells a partition in figures, from its first sign to the recovery', () => {
+it('the post-mortem of a partition has figures and a timeline from the first sign to the recovery', () => {
   inject({ kind: 'partition' });
   cutOff();
   expect(
@@ -87,7 +87,7 @@ it('tells a partition in figures, from its first sign to the recovery', () => {
   `);
 });
 
-it('takes a short lack of CPU during a partition for no cause', () => {
+it('a short lack of CPU during a partition is not listed as a cause', () => {
   inject({ kind: 'partition' });
   cutOff();
   for (const sample of node(1).samples.slice(24, 27)) Object.assign(sample, { lateMs: 700, cpuWaitMs: 700 });
@@ -102,13 +102,13 @@ it.each<[string, Partial<FaultPeriod>]>([
   ['kind', { kind: 'slowDisk' }],
   ['node', { kind: 'kill', nodeIds: ['n-00000003'] }],
   ['time', { kind: 'kill', fromUnixMs: at(26) }],
-])('does not put a death down to a fault of another %s', (_, fault) => {
+])('a killed node is not attributed to an injected fault of another %s', (_, fault) => {
   inject(fault);
   end(2, 'killed');
   expect(named('reasons')).toContain('killed');
 });
 
-it('has in its title what began with the effect, and not a fault that had long been there', () => {
+it("the report's title names the cause that began with the effect, not a fault injected long before", () => {
   inject({ kind: 'slowLinks', fromUnixMs: at(1) });
   end(2, 'killed');
   const { title, timeline } = incidentReportIn(explainIncident(facts));
@@ -116,27 +116,27 @@ it('has in its title what began with the effect, and not a fault that had long b
   expect(timeline.length).toBeGreaterThanOrEqual(5);
 });
 
-it('names the one of two faults that did something', () => {
+it('of two injected faults, the report names the one that had an effect', () => {
   inject({ kind: 'slowClients', title: 'other', faultId: 'f-00000002', fromUnixMs: at(17), toUnixMs: at(35) });
   inject({ kind: 'slowDisk' });
   suffer(slots, { fsyncP50Ms: 300, longestSyncMs: 320, commitP99Ms: 600 });
   expect(incidentReportIn(explainIncident(facts)).cause).toBe('Injected slow disk');
 });
 
-it('does not put a full disk down to a slow one', () => {
+it('a full disk is not attributed to an injected slow disk', () => {
   inject({ kind: 'slowDisk', fromUnixMs: at(2) });
   suffer(slots, { isDiskFull: 1, failedWrites: 3 });
   expect(incidentReportIn(explainIncident(facts)).cause).toBe('Full disk on 3 nodes');
 });
 
-it('blames frozen nodes, and not the slight delay that was injected just before', () => {
+it('the report blames frozen nodes, not a slight delay that was injected just before', () => {
   inject({ kind: 'slowLinks', fromUnixMs: at(12), toUnixMs: at(50) });
   for (const slot of [2, 3]) freeze(slot);
   expect(incidentReportIn(explainIncident(facts)).title).toMatch(/^Writes stopped: node-2 and node-3 /);
   expect(named('consequences')).toEqual([]);
 });
 
-it('does not make a freeze its own baseline when the record is only seconds older', () => {
+it('a freeze is listed as a change even if the flight record begins only seconds before it', () => {
   for (const slot of [2, 3]) freeze(slot);
   // A frozen node records one long sample when it resumes.
   for (const { samples } of [node(2), node(3)]) {
@@ -148,7 +148,7 @@ it('does not make a freeze its own baseline when the record is only seconds olde
   expect(incidentReportIn(explanation).changes?.[0]).toMatchObject({ signal: 'longestPauseMs' });
 });
 
-it('names two frozen nodes in one step and in one line of the timeline', () => {
+it('two frozen nodes share one next step and one line of the timeline', () => {
   for (const slot of [2, 3]) freeze(slot);
   const explanation = explainIncident(facts);
   expect(incidentFindingsByRole(explanation).todo).toMatchObject([
@@ -159,7 +159,7 @@ it('names two frozen nodes in one step and in one line of the timeline', () => {
   ]);
 });
 
-it('takes the pauses of one order as one fault', () => {
+it('pauses injected on two nodes at once are reported as one fault', () => {
   for (const slot of [2, 3]) {
     inject({ kind: 'pause', faultId: `f-0000000${slot}`, nodeIds: [node(slot).nodeId] });
     freeze(slot);
@@ -170,7 +170,7 @@ it('takes the pauses of one order as one fault', () => {
   ]);
 });
 
-it('says first that an earlier fault, and not the host, made a disk slow', () => {
+it('the advice for a disk that an earlier fault slowed down first says that the fault caused it', () => {
   facts.fromUnixMs = at(0);
   inject({ kind: 'slowDisk', fromUnixMs: at(3), toUnixMs: at(9) });
   for (const sample of node(1).samples.slice(3, 9)) Object.assign(sample, { fsyncP50Ms: 300, longestSyncMs: 320 });
@@ -180,7 +180,7 @@ it('says first that an earlier fault, and not the host, made a disk slow', () =>
   );
 });
 
-it('does not know how many requests failed while all nodes were dead', () => {
+it('the number of failed requests is unknown while all nodes were dead', () => {
   for (const slot of slots) end(slot, 'killed');
   expect(
     incidentReportIn(explainIncident(facts))
@@ -189,7 +189,7 @@ it('does not know how many requests failed while all nodes were dead', () => {
   ).toEqual(['unknown', '10 s', 'none recorded']);
 });
 
-it('proves a slow disk by its syncs, then by what clients met', () => {
+it('the report of a slow disk charts sync latency first, then commit latency and the write rate', () => {
   suffer(slots, { fsyncP50Ms: 300, longestSyncMs: 320, commitP99Ms: 600 });
   const { title, series } = incidentReportIn(explainIncident(facts));
   expect(title).toBe('Commits took up to 600 ms: slow disk on 3 nodes');
@@ -200,7 +200,7 @@ it('proves a slow disk by its syncs, then by what clients met', () => {
   ]);
 });
 
-it('says so if it knows no cause, or found nothing', () => {
+it("the report's title says so if nothing unusual was recorded, or the cause is not known", () => {
   expect(incidentReportIn(explainIncident(facts))).toMatchObject({
     title: 'Nothing unusual was recorded',
     figures: [],
@@ -210,13 +210,13 @@ it('says so if it knows no cause, or found nothing', () => {
   expect(incidentReportIn(explainIncident(facts)).title).toBe('Commits took up to 600 ms: cause not known');
 });
 
-it('names every cause in at most six words', () => {
+it('every cause has a short name of at most six words', () => {
   expect(
     [...causeRules.values()].map(({ brief }) => brief('node-1')).filter((text) => text.split(' ').length > 6),
   ).toEqual([]);
 });
 
-it.each(['UTC', 'Europe/Berlin', 'America/New_York'])('writes times in %s that mean the same in Tokyo', (timeZone) => {
+it.each(['UTC', 'Europe/Berlin', 'America/New_York'])('report times in %s parse the same in Tokyo', (timeZone) => {
   cutOff();
   // The clocks in Berlin showed this time twice.
   const explanation = { ...explainIncident(facts, timeZone), fromUnixMs: Date.parse('2025-10-26T00:30Z') };
@@ -229,7 +229,7 @@ it.each(['UTC', 'Europe/Berlin', 'America/New_York'])('writes times in %s that m
   ]);
 });
 
-it("keeps a user's words as text in a ticket", () => {
+it("a user's text is escaped in the Markdown post-mortem", () => {
   inject({ title: '![x](http://a)\n# <b>' });
   const text = postMortemMarkdown(explainIncident(facts), { cluster: 'orders', timeZone: 'UTC' }).join('\n');
   expect(text).toContain(String.raw` \# \<b\>`);
@@ -241,7 +241,7 @@ it.each([
   ['ask @ann about #12', 'ask `@ann` about `#12`'],
   ['example.org/x', '`example.org/x`'],
   ['` `@ann``', '\\` ``` `@ann`` ```'],
-])('keeps %s from becoming a link or a mention', (text, written) => {
+])('the Markdown post-mortem keeps %s from becoming a link or a mention', (text, written) => {
   expect(
     postMortemMarkdown({ ...explainIncident(facts), notKnown: [text] }, { cluster: 'orders', timeZone: 'UTC' }),
   ).toContain(`- ${written}`);
@@ -261,12 +261,12 @@ it.each([
     [{ kind: 'undoDeletion', prefix: 'config/', client: 'api', sinceUnixMs: at(22) - 1, untilRevision: 900 }],
   ],
   ['', []],
-])('offers only a bounded undo for a deletion under "%s" in several revisions', (prefix, remedies) => {
+])('the report offers an undo of a multi-revision deletion under "%s" only if it is bounded', (prefix, remedies) => {
   deleteKeys(3000, 812, { toRevision: 900, prefix });
   expect(explainIncident(facts).causes.flatMap((cause) => cause.remedies ?? [])).toMatchObject(remedies);
 });
 
-it('names a mass deletion once, at its own time, although the nodes were healthy', () => {
+it('the report names a mass deletion once, at its own time, although the nodes were healthy', () => {
   deleteKeys(3000, 812);
   const text = '3,000 keys under config/ were deleted in revision 812 by api at 10.0.0.7.';
   expect(incidentReportIn(explainIncident(facts))).toMatchObject({
@@ -283,14 +283,14 @@ it('names a mass deletion once, at its own time, although the nodes were healthy
   expect(incidentReportIn(explainIncident(facts)).timeline).toEqual([]);
 });
 
-it('puts a mass deletion into the title before a fault that no client has felt', () => {
+it("the report's title prefers a mass deletion to a fault that affected no client", () => {
   inject({ kind: 'partition' });
   expect(incidentReportIn(explainIncident(facts)).title).toMatch(/partition/i);
   deleteKeys(3000, 812);
   expect(incidentReportIn(explainIncident(facts)).title).toBe('3,000 keys were deleted');
 });
 
-it('keeps the title of an outage, and adds its three largest deletions to the timeline', () => {
+it('the report of an outage keeps its title, and adds the three largest deletions to the timeline', () => {
   inject({ kind: 'partition' });
   cutOff();
   for (const keys of [100, 200, 300, 400]) deleteKeys(keys, keys);
@@ -327,7 +327,7 @@ it.each([
   [{ okCalls: 0, timedOutCalls: 2 }, /^Requests failed, but the records do not name/],
   [{ okCalls: 0 }, /^No request was recorded/],
   [{ okCalls: null }, /^It is unknown which clients/],
-])('says why it names no client of an outage with %j', (calls, note) => {
+])('the report says why it names no affected client for an outage with %j', (calls, note) => {
   for (const slot of slots) hear(slot, nothing);
   const outage = { hasQuorum: 0, decidedUpTo: 200, writes: 0, ...calls };
   suffer(slots, outage);

@@ -17,7 +17,7 @@ function freezeTwo(): void {
   }
 }
 
-test('an outage that goes on is told up to now', () => {
+test('the summary of an ongoing outage says "until now", and the remedy restarts the frozen node', () => {
   freezeTwo();
   expect(sentence()).toBe(
     'Writes stopped for 40 s from 14:02:20 until now: node-1 (the leader) and node-2 were frozen.',
@@ -30,7 +30,7 @@ test('an outage that goes on is told up to now', () => {
   });
 });
 
-test('an outage that is over says each time once', () => {
+test('the summary of an outage that is over gives its time and duration only once', () => {
   freezeTwo();
   for (const slot of [1, 2]) {
     const { samples } = node(slot);
@@ -40,7 +40,7 @@ test('an outage that is over says each time once', () => {
   expect(sentence()).toBe('Writes stopped for 40 s from 14:02:20: node-1 (the leader) and node-2 were frozen.');
 });
 
-test('nodes that all stand still are known from the console', () => {
+test('the post-mortem calls all nodes frozen if their records stop and the console finds them silent', () => {
   facts.toUnixMs = at(60);
   for (const slot of slots) node(slot).samples.splice(21);
   expect(named()).toEqual([]);
@@ -63,7 +63,7 @@ test('a node is not called frozen for what a peer recorded after it was read, or
   expect(named()).toEqual([]);
 });
 
-test('a blip is not blamed on a fault that came later, or counted with one that had ended', () => {
+test('a brief slowdown is not blamed on a fault that came later, or on one that had ended', () => {
   Object.assign(node(1).samples[18] ?? {}, { commitP99Ms: 900 });
   facts.faults = [
     { faultId: 'f-00000001', kind: 'command', nodeIds: [], title: 'later', fromUnixMs: at(19), toUnixMs: at(30) },
@@ -82,7 +82,7 @@ test('a blip is not blamed on a fault that came later, or counted with one that 
   expect(sentence()).toMatch(/: an operator injected the fault "timely"; node-1 was the leader\.$/);
 });
 
-test('a fault ends when its nodes say so, and counts once however many hold it', () => {
+test('a fault ends when its nodes record its end, and is reported once however many nodes had it', () => {
   const event = (kind: string, second: number) => ({ kind, atUnixMs: at(second), text: '', faultId: 'f-00000001' });
   for (const slot of slots) node(slot).events.push(event('faultInjected', 5), event('faultEnded', 20));
   expect(sentence()).toMatch(
@@ -101,7 +101,7 @@ test('a fault ends when its nodes say so, and counts once however many hold it',
   expect(explainIncident({ ...facts, fromUnixMs: at(25) }).causes).toEqual([]);
 });
 
-test('a cause that begins later has its own time, and the start stays unexplained', () => {
+test('a cause that begins after the effect gets its own time, and the start stays unexplained', () => {
   for (const sample of node(1).samples.slice(6, 31)) sample.commitP99Ms = 900;
   facts.fromUnixMs = at(0);
   end(3, 'killed');
@@ -124,12 +124,12 @@ test.for([
   [20, 20, 'The period is empty: it starts and ends at 14:02:20.'],
   [120, 180, 'The period from 14:04:00 to 14:05:00 has not started yet.'],
   [-120, -60, 'The period from 14:00:00 to 14:01:00 ended before the cluster was created.'],
-] as const)('a period from second %i to %i can hold nothing, and says so', ([from, to, words]) => {
+] as const)('an empty or impossible period from second %i to %i is reported as such', ([from, to, words]) => {
   Object.assign(facts, { fromUnixMs: at(from), toUnixMs: at(to), createdAtUnixMs: at(0) });
   expect(explainIncident(facts, 'UTC')).toMatchObject({ verdict: 'unknown', sentence: words, ruledOut: [] });
 });
 
-test('the time before the cluster and the time to come are no gaps', () => {
+test("the time before the cluster's creation and the future are not reported as gaps in the records", () => {
   Object.assign(facts, { fromUnixMs: at(-600), toUnixMs: at(600), createdAtUnixMs: at(0) });
   expect(explainIncident(facts, 'UTC')).toMatchObject({
     verdict: 'quiet',
@@ -147,7 +147,7 @@ test('a client that is always refused does not hide an outage', () => {
   );
 });
 
-test('if the others cannot be read, it is known only that the node without a quorum takes no writes', () => {
+test('if the other records cannot be read, the summary says only that writes through the readable node stopped', () => {
   freezeTwo();
   for (const slot of [1, 2]) Object.assign(node(slot), { samples: [], problem: 'It does not answer.' });
   expect(sentence()).toMatch(
@@ -155,14 +155,14 @@ test('if the others cannot be read, it is known only that the node without a quo
   );
 });
 
-test('a node that is down stops writes only if it had any', () => {
+test('a node that is down is said to stop writes only if it was serving any', () => {
   end(3, 'killed');
   expect(sentence()).toMatch(/^Writes through node-3 stopped for 10 s from 14:02:20: node-3 on db3 was killed/);
   for (const sample of node(3).samples) sample.writes = 0;
   expect(sentence()).toMatch(/^No node recorded slow or failed writes, but node-3 on db3 was killed at 14:02:20/);
 });
 
-test('the leader did not wait for nodes that were down one after the other', () => {
+test('the summary does not say that the leader waited for nodes that were down one after the other', () => {
   suffer([1], { commitP99Ms: 400 });
   end(2, 'stopped', { agoMs: 4000 });
   end(3, 'stopped', { agoMs: 4000 });

@@ -37,7 +37,7 @@ test('a period with an incident is not quiet without the record of a removed nod
   expect(explainIncident(facts).verdict).toBe('unknown');
 });
 
-test('a node lacks no record of the time before its first run', () => {
+test("the time before a new node's first run is not a gap in its flight record", () => {
   configure(3, (atUnixMs) => atUnixMs > at(20));
   hear(3, nothing);
   node(3).samples.splice(0, 31);

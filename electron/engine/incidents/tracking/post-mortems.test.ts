@@ -65,7 +65,7 @@ afterEach(async () => {
 const cause = async () => (await saver.get(1))?.explanation.report?.cause;
 const loseRecords = () => facts.nodes.forEach(({ samples }) => samples.splice(0));
 
-test("outlasts the records, with the incident's times in the reader's time zone, and with its charts", async () => {
+test("a stored post-mortem outlasts the flight records, with its charts and in the reader's time zone", async () => {
   await saver.saveDue();
   await deps.background.stop();
   loseRecords();
@@ -76,7 +76,7 @@ test("outlasts the records, with the incident's times in the reader's time zone,
   expect(history.series['n-00000002/fsyncP99Ms']).toContain(1950);
 });
 
-test('is updated when a missing record arrives', async () => {
+test('a stored post-mortem is updated when a missing flight record arrives', async () => {
   unreachable = node(2).hostId;
   expect(await cause()).toBe('Not known');
   unreachable = '';
@@ -85,7 +85,7 @@ test('is updated when a missing record arrives', async () => {
   expect(await cause()).toBe('Slow disk on node-2');
 });
 
-test('is not replaced by one that rests on less', async () => {
+test('a stored post-mortem is not replaced by one that is based on fewer flight records', async () => {
   now = at(35);
   await saver.saveDue();
   [now, unreachable] = [at(9000), node(2).hostId];
@@ -95,7 +95,7 @@ test('is not replaced by one that rests on less', async () => {
   expect(await cause()).toBe('Slow disk on node-2');
 });
 
-test('is deleted with its incident', async () => {
+test('a stored post-mortem is deleted with its incident', async () => {
   const count = () => deps.store.listDocuments('postMortem', postMortemSchema, 9).length;
   await saver.saveDue();
   expect(count()).toBe(1);
@@ -105,7 +105,7 @@ test('is deleted with its incident', async () => {
 });
 
 test.each([null, at(50)])(
-  'does not give two crashes the cause of what happened between them (end: %s)',
+  'the post-mortem of two crashes does not take the cause of what happened between them (end: %s)',
   async (end) => {
     const crashes = [5, 49].map((second) => ({ fromUnixMs: at(second), toUnixMs: at(second + 1) }));
     const whole = { ...incidents[0]!, kind: 'nodeDown', beganAtUnixMs: at(5), endedAtUnixMs: end } as const;
@@ -126,7 +126,7 @@ function freezeMajority(times: Partial<Incident> = {}): void {
   incidents = [{ ...incidents[0]!, kind: 'writesStopped', isEndKnown: true, ...times }];
 }
 
-test('is stored when the outage ends, although a node that stays down keeps its incident open', async () => {
+test('a post-mortem is stored when the outage ends, even if a down node keeps the incident open', async () => {
   freezeMajority({ servedAgainAtUnixMs: at(30), endedAtUnixMs: null });
   await saver.saveDue();
   loseRecords();
@@ -147,7 +147,7 @@ test.each([
   ['starts within the incident', 25, removeNode3],
   ['had a node that is now removed', 0, () => Object.assign(node(3), { samples: [], problem: 'It was removed.' })],
   ['is a week without records', -7 * 86_400, loseRecords],
-])('answers for a period that %s', async (_, from, lose) => {
+])('a stored post-mortem explains a period that %s', async (_, from, lose) => {
   freezeMajority();
   await saver.saveDue();
   lose();
@@ -159,7 +159,7 @@ test.each([
   expect(explanation.causes.map((one) => one.cause)).not.toContain('unheard');
 });
 
-test('is listed beside a worse problem of the period', async () => {
+test('a stored post-mortem is listed beside a worse problem of the same period', async () => {
   freezeMajority();
   await saver.saveDue();
   removeNode3();
@@ -172,7 +172,7 @@ test('is listed beside a worse problem of the period', async () => {
   expect(explanation.report?.timeline[0]?.text).toBe('Writes stopped: node-1 and node-3 frozen.');
 });
 
-test('does not hide a host that has died since', async () => {
+test('a stored post-mortem does not hide a host that has died since', async () => {
   freezeMajority();
   await saver.saveDue();
   for (const { samples } of facts.nodes)
@@ -184,7 +184,7 @@ test('does not hide a host that has died since', async () => {
   expect(report?.figures[0]).toMatchObject({ label: 'Clients affected for', value: '9 s' });
 });
 
-test('counts the other problems of the period', async () => {
+test("the title of a period with a stored post-mortem counts the period's other problems", async () => {
   freezeMajority();
   await saver.saveDue();
   removeNode3();
@@ -193,7 +193,7 @@ test('counts the other problems of the period', async () => {
   expect(report?.title).toBe('Writes stopped: node-1 and node-3 frozen; 1 other problem');
 });
 
-test('leaves alone a period with complete records, another period and another cluster', async () => {
+test('a stored post-mortem is not used for a period with complete records, another period or cluster', async () => {
   await saver.saveDue();
   expect(saver.explainPeriod(facts)).toEqual({ ...explainIncident(facts), keyNames: [] });
   loseRecords();
@@ -205,7 +205,7 @@ test('leaves alone a period with complete records, another period and another cl
 });
 
 test.each([null, at(39)])(
-  'dates the start of an outage as its incident does, which ends at %s',
+  'a post-mortem dates the start of an outage as its incident does (incident end: %s)',
   async (endedAtUnixMs) => {
     freezeMajority({ beganAtUnixMs: at(22), endedAtUnixMs });
     const { report } = (await saver.get(1))!.explanation;
@@ -213,7 +213,7 @@ test.each([null, at(39)])(
   },
 );
 
-test('says why clients were affected for longer than the incident lasted', async () => {
+test('a post-mortem says why clients were affected for longer than the incident lasted', async () => {
   freezeMajority();
   for (const sample of node(2).samples.slice(21, 43)) sample.timedOutCalls = 5;
   expect((await saver.get(1))?.explanation.report?.figures[0]).toEqual({

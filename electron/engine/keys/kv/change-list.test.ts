@@ -20,8 +20,8 @@ const list = ({ kv }: Store, asked: Partial<KeyChangeListRequest> = {}) =>
 const revisions = async (store: Store, asked: Partial<KeyChangeListRequest>) =>
   (await list(store, asked)).changes.map(({ revision }) => revision);
 
-describe('the list of changes', () => {
-  it('has one line for a revision, however many steps its keys take', async () => {
+describe('the list of key changes', () => {
+  it('has one entry for each revision, however many keys it changed', async () => {
     const store = await keyHistory();
     for (let at = 0; at < 9000; at++) store.put(`config/${at % 2 ? 'db' : 'dns'}/${at}`);
     store.as('cleaner').delPrefix('config/');
@@ -39,7 +39,7 @@ describe('the list of changes', () => {
     expect((await lines('config/db'))[0]).toEqual(['deleted 4,500 keys', 'config/db/…', 'cleaner at 10.0.0.7']);
   });
 
-  it('cuts a common prefix between characters', async () => {
+  it('shortens a common key prefix at a UTF-8 character boundary', async () => {
     const store = await keyHistory();
     for (const key of ['x/ä', 'x/ö']) store.put(Buffer.from(key).toString('latin1'));
     store.delPrefix('x/');
@@ -67,7 +67,7 @@ describe('the list of changes', () => {
     });
   });
 
-  it('says that it leaves out what has no stamp only if that may be in the period', async () => {
+  it('reports omitted changes without a timestamp only if they may be in the period', async () => {
     const store = await keyHistory({ isRecorded: false });
     store.put('old');
     store.node.recordChanges = true;
@@ -95,7 +95,7 @@ describe('the list of changes', () => {
   });
 });
 
-it('adds up puts and deletes by time, and names the largest deletion', async () => {
+it('the key activity sums puts and deletes by time bucket, and names the largest deletion', async () => {
   const store = await keyHistory();
   for (const key of ['a/1', 'a/2', 'a/3', 'b']) store.put(key);
   store.clock.unixMs = second(25);
@@ -110,7 +110,7 @@ it('adds up puts and deletes by time, and names the largest deletion', async () 
   });
 });
 
-describe('the revision at a time', () => {
+describe('looking up the revision at a time', () => {
   const at = ({ kv }: Store, atUnixMs: number) =>
     kv.revisionAt({ ...source, atUnixMs }).then(({ revision }) => revision, failureOf);
   const putAt = (store: Store, number: number) => {
@@ -118,7 +118,7 @@ describe('the revision at a time', () => {
     return store.put('k');
   };
 
-  it('is not known before the history, and the time that the message names is', async () => {
+  it('fails before the retained history, and succeeds at the time that the error names', async () => {
     const store = await keyHistory();
     const [, kept] = [putAt(store, 10), putAt(store, 20), putAt(store, 30)];
     expect(await at(store, second(15))).toBe(2);
@@ -128,7 +128,7 @@ describe('the revision at a time', () => {
     expect(await at(store, parseTimeInput(begin, { nowUnixMs: Date.now() }) as number)).toBe(kept);
   });
 
-  it('tells never recorded, not yet recorded, a gap and the future apart', async () => {
+  it('gives distinct errors for no timestamps, a time before them, a gap and the future', async () => {
     const store = await keyHistory({ isRecorded: false });
     const said = (words: string) => ({ kind: 'noSuchRevision', message: expect.stringContaining(words) as string });
     putAt(store, 0);

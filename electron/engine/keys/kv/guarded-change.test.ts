@@ -70,13 +70,13 @@ async function seenKey(name: string): Promise<{ key: Buffer; seenRevision: numbe
   return { key, seenRevision: await compareAndSwap(sound, { key, seenRevision: 0, value: bytes('before') }) };
 }
 
-it('makes a change at the next node that the first one never made', async () => {
+it('a compare-and-swap that times out unapplied at one node is applied through the next', async () => {
   const seen = await seenKey('lost');
   losing.meanwhile = () => Promise.resolve();
   expect(await compareAndSwap(nodes, { ...seen, value: bytes('after') })).toBe(seen.seenRevision + 1);
 });
 
-it('does not make a change twice, and finds the one that was made', async () => {
+it('a compare-and-swap that was applied despite a timeout is found, and not applied twice', async () => {
   losing.meanwhile = apply;
   const written = await seenKey('written');
   expect(await compareAndSwap(nodes, { ...written, value: bytes('after') })).toBe(written.seenRevision + 1);
@@ -85,7 +85,7 @@ it('does not make a change twice, and finds the one that was made', async () => 
   expect(store.machine.revision).toBe(deleted.seenRevision + 1);
 });
 
-it('does not know what became of it where somebody else wrote since, or nobody answers', async () => {
+it('a timed-out compare-and-swap is unknown if another client has written since, or no node answers', async () => {
   const seen = await seenKey('overwritten');
   const put = {
     key: seen.key,
@@ -106,13 +106,13 @@ it('does not know what became of it where somebody else wrote since, or nobody a
   await expect(other).rejects.toMatchObject({ failure: { kind: 'changeUnknown' } });
 });
 
-it('asks the next node where one has no room', async () => {
+it('a compare-and-swap tries the next node if one has no space', async () => {
   const seen = await seenKey('full');
   losing.meanwhile = () => Promise.reject(new NodeUnavailableError('noSpace', false));
   expect(await compareAndSwap(nodes, { ...seen, value: bytes('after') })).toBe(seen.seenRevision + 1);
 });
 
-it('does not say that nothing was changed where one node refuses what another may have done', async () => {
+it('a compare-and-swap is unknown, not refused, if one node timed out before another refused it', async () => {
   const seen = await seenKey('refused');
   store.failure = new NodeUnavailableError('noSpace', false);
   const change = () => compareAndSwap(nodes, { ...seen, value: bytes('after') });
@@ -128,7 +128,7 @@ it('does not say that nothing was changed where one node refuses what another ma
   }
 });
 
-it('names what the status knows, if no node confirms a change', async () => {
+it('the error of an unconfirmed write names the cause that the status knows', async () => {
   losing.meanwhile = () => Promise.resolve();
   const overload = { text: '3 hosts are short of CPU.', nextStep: '', hostIds: [] };
   const health = () => ({ level: 'ok' as const, headline: 'Ready for writes.', overload });

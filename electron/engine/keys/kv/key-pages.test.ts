@@ -32,7 +32,7 @@ const remove = (key: string) =>
     request: { key: Buffer.from(key), rangeEnd: Buffer.alloc(0), prevKv: false },
   });
 
-it('lists a page with one request, and the same folders by ranges if a compaction interrupts it', async () => {
+it('a page of keys is listed without range requests, and falls back to them after a compaction', async () => {
   for (let at = 0; at < 1500; at++) await write(`a/${at % 3}/${at}`, '');
   for (const key of ['a', 'a/', 'a/1', 'a/10', 'a/3/gone', 'a/z', 'a0']) await write(key, '');
   for (const end of [[0xff], [0xff, 0x2f, 0xff]]) await write(Buffer.from([0x61, 0x2f, ...end]), '');
@@ -60,7 +60,7 @@ it('lists a page with one request, and the same folders by ranges if a compactio
   expect(await pagesAt(null)).toEqual(listed[0]);
 });
 
-it('exports in pages that follow the speed of the line, and tells how far it is', async () => {
+it("a key export sizes its pages by the link's speed, and reports its progress", async () => {
   for (let at = 0; at < 100; at++) await write(`k${at}`, 'v'.repeat(10_000));
   let nowMs = 0;
   vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
@@ -79,7 +79,7 @@ it('exports in pages that follow the speed of the line, and tells how far it is'
   expect((await progressAt(5))[2]).toMatch(/^100 of 100 keys/);
 });
 
-it('goes on with an export after the line was lost for a moment', async () => {
+it('a key export continues after a brief loss of the connection', async () => {
   for (const key of ['a', 'b']) await write(key, 'v');
   const asked = { ...now, prefix: '', pageBytes: 1 };
   const { revision, next: from } = await here.kv.export({ ...asked, from: null });

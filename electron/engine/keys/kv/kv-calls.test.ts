@@ -51,7 +51,7 @@ async function valueOf(key: string): Promise<string | null> {
   return read.found && Buffer.from(read.found.value, 'base64').toString();
 }
 
-describe('search', () => {
+describe('the key search', () => {
   it('finds text in keys, in either case, and in values only if asked', async () => {
     await write('a/Limits', '1');
     await write('a/other', 'no limits');
@@ -72,7 +72,7 @@ describe('search', () => {
     expect(await found({ text: 'e' })).toEqual(['kept']);
   });
 
-  it('bounds the work of one answer, and goes on without a gap', async () => {
+  it('limits the work for one response, and continues without a gap', async () => {
     for (let at = 0; at < 150; at++) await write(`large/${at + 100}`, Buffer.alloc(512 * 1024));
     await write('z', 'needle');
     const first = await here.kv.find({ ...search, text: 'needle', inValues: true });
@@ -82,7 +82,7 @@ describe('search', () => {
   });
 });
 
-it('adds up sizes by folder, across answers and beyond the listed folders', async () => {
+it('key sizes are summed by folder, across responses and including folders that are not listed', async () => {
   for (let at = 0; at < 9000; at++) await write(`p/${at + 1000}/k`, 'v');
   await write('p/9999/large', 'x'.repeat(88));
   await write('p/loose', 'abc');
@@ -99,7 +99,7 @@ it('adds up sizes by folder, across answers and beyond the listed folders', asyn
   });
 });
 
-describe('versions', () => {
+describe('the history of a key', () => {
   const versions = async () =>
     (await here.kv.versions({ ...now, key: 'k', limit: 10 })).versions.map(({ revision, readAt, version }) => [
       revision,
@@ -125,7 +125,7 @@ describe('versions', () => {
     ]);
   });
 
-  it('brings a deleted key back, but not over a later write', async () => {
+  it('restores a deleted key, but not over a later write', async () => {
     await write('k', 'secret');
     await remove('k');
     const order = { clusterId, key: 'k', revision: 2, seenRevision: 0, why: null };
@@ -158,7 +158,7 @@ describe('versions', () => {
     expect(lines.map(({ text }) => text)).toEqual(['a', 'b'].map((end) => `…${'x'.repeat(40)}${end}`));
   });
 
-  it('does not take a missing key for an empty value', async () => {
+  it('distinguishes a missing key from an empty value in a diff', async () => {
     await write('k', '');
     await remove('k');
     const range = { ...now, from: 2, to: 3 };
@@ -166,7 +166,7 @@ describe('versions', () => {
     await expect(here.kv.diff({ ...range, key: 'mistyped' })).rejects.toMatchObject({ failure: { kind: 'notFound' } });
   });
 
-  it('tells a compacted revision from a missing key, and points to backups', async () => {
+  it('distinguishes a compacted revision from a missing key, and points to the runbook', async () => {
     for (const value of '123') await write('k', value);
     await compact(4);
     await expect(here.kv.versions({ ...now, key: 'k', revision: 2, limit: 9 })).rejects.toMatchObject({
@@ -175,14 +175,14 @@ describe('versions', () => {
     expect((await here.kv.versions({ ...now, key: 'other', revision: 4, limit: 9 })).versions).toEqual([]);
   });
 
-  it('cuts a large difference, and says so', async () => {
+  it('truncates a large diff, and says so', async () => {
     for (const mark of 'ab') await write('k', Array.from({ length: 5000 }, (_, at) => mark + at).join('\n'));
     const { lines, isCut } = await here.kv.diff({ ...now, key: 'k', from: 2, to: 3 });
     expect([isCut, lines.length, lines[0]?.kind, lines.at(-1)?.kind]).toEqual([true, 1000, 'removed', 'added']);
   });
 });
 
-describe('export and import', () => {
+describe('importing a key export', () => {
   const about = { clusterId, fileName: 'keys.json', why: null };
   const fileOf = (keys: unknown[]) => Buffer.from(JSON.stringify({ format: 'synod-keys', version: 1, keys }));
   const validated = (file: Uint8Array) =>
@@ -212,7 +212,7 @@ describe('export and import', () => {
     return outcome;
   }
 
-  it('keeps every byte of one revision, and leaves keys with a lease out', async () => {
+  it('restores every byte of one revision, and leaves out keys with a lease', async () => {
     const allBytes = Buffer.from(Array.from({ length: 256 }, (_, at) => at));
     const pairs = [
       [allBytes, allBytes],
@@ -238,7 +238,7 @@ describe('export and import', () => {
     expect((await plan(file, true)).tallies).toEqual({ missing: 1, same: 6, different: 0 });
   });
 
-  it('takes values as large as the cluster does, and refuses larger ones in the preview', async () => {
+  it('accepts values as large as the cluster does, and refuses larger ones in the preview', async () => {
     const value = Buffer.alloc(2 << 20, 'x');
     await write('large', value);
     const file = await exported();
@@ -265,7 +265,7 @@ describe('export and import', () => {
     expect(await valueOf('k1000')).toBe('v');
   });
 
-  it('does not erase values with an export of only keys, but with its own export of empty values', async () => {
+  it('refuses to erase values from a keys-only etcd export, but writes empty values from its own format', async () => {
     await write('a', 'precious');
     const keysOnly = Buffer.from(
       JSON.stringify({ header: {}, kvs: [{ key: btoa('a') }, { key: btoa('b') }], count: 2 }),
@@ -279,7 +279,7 @@ describe('export and import', () => {
     expect(await run(await plan(keysOnly), true)).toContain('2 already identical');
   });
 
-  it('imports its own export of keys that are too long for a command, with a warning', async () => {
+  it('accepts keys that are too long for a command line, with a warning', async () => {
     const keys = [Buffer.alloc(40_000, 1), Buffer.alloc(200_000, 'k')];
     for (const key of keys) await write(key, 'v');
     const file = await exported();
@@ -308,7 +308,7 @@ describe('export and import', () => {
     expect(await valueOf('k1000')).toBeNull();
   });
 
-  it('says where an interrupted import stands, in one entry of the audit, and goes on from there', async () => {
+  it('reports how far it got when interrupted, in one audit entry, and can be continued', async () => {
     const { node, audit } = here;
     const propose = node.propose.bind(node);
     const spy = vi
@@ -329,7 +329,7 @@ describe('export and import', () => {
   });
 });
 
-describe('leases and locks', () => {
+describe('the calls for leases and locks', () => {
   const window = { ...now, text: '', offset: 0, limit: 200 };
   const id = (lease: number) => lease.toString(16).padStart(16, '0');
   beforeEach(async () => {
@@ -340,7 +340,7 @@ describe('leases and locks', () => {
     here.node.tick(0);
   });
 
-  it('lists a window of leases, by id or key', async () => {
+  it('list a page of leases, filtered by ID or key', async () => {
     const listed = await here.leases.list({ ...window, offset: 1, limit: 1 });
     expect(listed).toMatchObject({
       total: 4,
@@ -353,14 +353,14 @@ describe('leases and locks', () => {
       expect(await here.leases.list({ ...window, text })).toMatchObject({ total: 1, leases: [{ lease }] });
   });
 
-  it("names a holder's client once the node has seen it use the lease", async () => {
+  it("name a lock holder's client once the node has seen it use the lease", async () => {
     await askNodes(await here.deps.nodesFor(now), (client) => client.renewLease(19n));
     const holders = async () =>
       (await here.leases.locks({ ...window, placesUpTo: 0 })).locks.map(({ holder }) => holder.client?.address);
     await expect.poll(holders, { timeout: 20_000 }).toEqual(['127.0.0.1', undefined]);
   });
 
-  it('orders a queue by when its keys were created, and tells elections from locks', async () => {
+  it("order a lock's queue by key creation, and distinguish elections from locks", async () => {
     expect((await here.leases.locks({ ...window, placesUpTo: 1 })).locks).toMatchObject([
       { name: 'jobs/nightly', kind: 'lock', holder: { lease: id(19) }, waiting: 2, queue: [{ lease: id(17) }] },
       { name: 'vote', kind: 'election', holder: { value: 'app-2' }, waiting: 0 },
@@ -368,7 +368,7 @@ describe('leases and locks', () => {
     expect((await here.leases.locks({ ...window, text: 'jobs', isWholeName: true, placesUpTo: 0 })).total).toBe(0);
   });
 
-  it('predicts who gets the lock, and revokes only on confirmation', async () => {
+  it('predict who gets a lock when a lease is revoked, and revoke only on confirmation', async () => {
     const { revocation } = await here.leases.get({ ...now, lease: id(19) });
     const order = { clusterId, lease: id(19), confirmLease: id(19), plan: revocation.plan, why: null };
     expect(revocation.runs).toContain(`The lock jobs/nightly passes to lease ${id(17)}.`);
@@ -381,14 +381,14 @@ describe('leases and locks', () => {
     await expect(here.leases.revoke(order)).rejects.toMatchObject({ failure: { kind: 'notFound' } });
   });
 
-  it('reads from one node without a majority', async () => {
+  it('read from one named node if there is no majority', async () => {
     here.node.failure = new NodeUnavailableError('noLeader', false);
     await expect(here.leases.list(window)).rejects.toMatchObject({ failure: { kind: 'noAnswer' } });
     expect((await here.leases.list({ ...window, asKnownBy: 'n-node0001' })).total).toBe(4);
   });
 });
 
-it('explains why a value as large as the request size limit is refused', async () => {
+it('the error explains why a value as large as the request size limit is refused', async () => {
   const limited = await start(65_536);
   const value = Buffer.alloc(65_536).toString('base64');
   const failure = await limited.kv

@@ -25,7 +25,7 @@ async function withLease() {
 it.each([
   ['the leader', 1],
   ['a follower, if the leader is out of reach', 2],
-])('keeps a lease that gained a key after the preview, through %s', async (_, believedLeader) => {
+])('revoking a lease that gained a key since the preview is refused through %s', async (_, believedLeader) => {
   const { node, put, preview, keys, audit } = await withLease();
   vi.spyOn(node, 'status').mockReturnValue({ ...node.status(), believedLeader });
   const revoke = await preview();
@@ -37,7 +37,7 @@ it.each([
   expect(audit.at(-1)?.outcome).toContain('2 keys');
 });
 
-it('keeps a lease that gains a key just before the slot of the revocation', async () => {
+it("revoking a lease is refused if it gains a key just before the revocation's slot", async () => {
   const { node, put, preview, keys } = await withLease();
   const revoke = await preview();
   vi.spyOn(node, 'propose').mockImplementationOnce((...call) => {
@@ -48,7 +48,7 @@ it('keeps a lease that gains a key just before the slot of the revocation', asyn
   expect(keys()).toEqual(['later', 'shown']);
 });
 
-it('keeps a lease of another generation', async () => {
+it('revoking a lease is refused if the generation has changed since the preview', async () => {
   const { node, preview, keys } = await withLease();
   const revoke = await preview();
   Object.assign(node, { generation: 2 });
@@ -56,7 +56,7 @@ it('keeps a lease of another generation', async () => {
   expect(keys()).toEqual(['shown']);
 });
 
-it('revokes a lease that was only renewed, or whose keys were only rewritten', async () => {
+it('revoking a lease succeeds if it was only renewed, or its keys only rewritten, since the preview', async () => {
   const { node, put, preview, keys } = await withLease();
   const revoke = await preview();
   put('shown', 'newer', 7n);

@@ -64,7 +64,7 @@ async function deleted(count: number, options: Parameters<typeof keyHistory>[0] 
 }
 
 describe('an undo of one revision', () => {
-  it('brings 3,000 keys back at one revision, keeps a later write, and is in the audit', async () => {
+  it('restores 3,000 keys at one revision, keeps a later write, and is in the audit log', async () => {
     const { store, before, revision } = await deleted(3000, { valueBytes: 40 });
     store.put('c/00007', 'later');
     const shown = await preview(store, revision);
@@ -88,7 +88,7 @@ describe('an undo of one revision', () => {
     expect(store.content()).toEqual(before);
   });
 
-  it('brings back no lock and no key that had a lease', async () => {
+  it('does not restore locks or keys that had a lease', async () => {
     const store = await keyHistory();
     for (const lease of [26n, 27n]) store.grant(lease);
     store.put('s/alive', 'v', 26n);
@@ -113,7 +113,7 @@ describe('an undo of one revision', () => {
       await expect(preview(store, one)).rejects.toMatchObject({ failure: { kind: 'noSuchRevision' } });
   });
 
-  it('is refused if its preview is said to be older than the change', async () => {
+  it('is refused if the revision seen by its preview is older than the change', async () => {
     const { store, revision } = await deleted(2);
     expect((await preview(store, revision, { seen: revision })).plan.total).toBe(2);
     const early = preview(store, revision, { seen: revision - 1 });
@@ -223,7 +223,7 @@ describe('an undo of the listed changes', () => {
 describe.each([
   ['after the preview', (write: () => unknown) => void write()],
   ['between the check and the transaction', beforeFirstWrite],
-])('a write %s', (_, when) => {
+])('during an undo, a concurrent write %s', (_, when) => {
   it('is kept, and so is a key that was created and deleted again', async () => {
     const { store, before, revision } = await deleted(200);
     const { plan } = await preview(store, revision);
@@ -241,7 +241,7 @@ describe.each([
     expect(store.content()).toEqual({ 'c/00003': 'later' });
   });
 
-  it('whose deletion is compacted away stops the undo', async () => {
+  it('stops the undo if the key was deleted again and that deletion is compacted', async () => {
     const { store, revision } = await deleted(2);
     const { plan } = await preview(store, revision);
     when(() => {
@@ -284,7 +284,7 @@ it('an undo that reaches only followers fails and names the missing leader', asy
 describe('an undo of many transactions', () => {
   const small = { maxRequestBytes: 65_536, valueBytes: 100 };
 
-  it('goes on after an interruption, and is undone whole although clients wrote in between', async () => {
+  it('resumes after an interruption, and can itself be undone although clients wrote in between', async () => {
     const { store, before, revision } = await deleted(2000, { ...small, isRecorded: false });
     const { plan } = await preview(store, revision);
     const others: Record<string, string> = {};
@@ -311,7 +311,7 @@ describe('an undo of many transactions', () => {
   it.each([
     ['is not its own if it did more', false, (store: Store) => store.delPrefix('c/')],
     ['is not its own if a client made it', true, (store: Store) => store.del('c/new')],
-  ])('a revision that did the same %s', async (_, isRecorded, write) => {
+  ])('concludes that a revision with the same effect %s', async (_, isRecorded, write) => {
     const store = await keyHistory({ isRecorded });
     store.put('c/old');
     const { plan } = await preview(store, store.put('c/new'));
@@ -319,7 +319,7 @@ describe('an undo of many transactions', () => {
     expect((await run(store, plan)).revisions).toEqual([]);
   });
 
-  it('says how far it got when the history is compacted under it', async () => {
+  it('says how far it got when the history is compacted meanwhile', async () => {
     const { store, revision } = await deleted(2000, small);
     const compact = () => {
       store.compact(store.node.machine.revision);
@@ -333,7 +333,7 @@ describe('an undo of many transactions', () => {
     });
   });
 
-  it('advises no compaction when the quota is full', async () => {
+  it('advises against compaction when the quota is full', async () => {
     const { store, revision } = await deleted(2);
     vi.spyOn(EtcdClient.prototype, 'writeUnchanged').mockRejectedValue(
       new EtcdCallError('refused', 'full', { refusal: 'noSpace' }),

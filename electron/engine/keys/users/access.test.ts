@@ -66,7 +66,7 @@ async function enableAsRoot(): Promise<void> {
   vi.spyOn(node.machine.admin, 'denial').mockReturnValue(null);
 }
 
-it('reads back each kind of permission as it was given', async () => {
+it('each kind of permission is read back as it was granted', async () => {
   const permissions: Permission[] = [
     below('', 'read'),
     below('a/', 'write'),
@@ -83,7 +83,7 @@ it('reads back each kind of permission as it was given', async () => {
   expect((await state()).roles).toEqual([{ name: 'app', permissions: [] }]);
 });
 
-it('a preview lists the clients that would be refused and its own gaps, and changes nothing', async () => {
+it('the preview of enabling authentication lists refused clients and its own gaps, and changes nothing', async () => {
   await addUser('writer', [below('app/', 'readwrite')]);
   await addUser('reader', [below('app/', 'read'), below('other/', 'write')]);
   await addUser('idle', []);
@@ -257,7 +257,7 @@ it('a change is refused if it lacks the password that it sets, or has one that i
   await expect(make(adding(false), 'a-secret')).rejects.toThrow('A password is required');
 });
 
-it('adds the user root when it turns authentication on', async () => {
+it('enabling authentication adds the user root', async () => {
   await make(enable);
   expect(node.machine.admin.auth.content()).toMatchObject({
     isEnabled: true,
@@ -265,13 +265,13 @@ it('adds the user root when it turns authentication on', async () => {
   });
 });
 
-it('shows users and roles only to root', async () => {
+it('with authentication on, listing users and roles fails for a client without a user', async () => {
   await make(enable);
   // Without TLS, the test's client is no console.
   await expect(state()).rejects.toThrow(/user name is empty/);
 });
 
-it('sets a password, and keeps it and its hash out of answers and the audit', async () => {
+it('a password is set, and neither it nor its hash appears in responses or the audit log', async () => {
   const answers = [await make({ kind: 'userAdd', user: 'ann', hasPassword: true, roles: [] }, 'first-secret')];
   answers.push(await make({ kind: 'userPassword', user: 'ann' }, 'second-secret'));
   const hash = node.machine.admin.auth.users.get('ann')?.passwordHash ?? '';
@@ -290,7 +290,7 @@ it.each<[AccessChange, RegExp]>([
     { kind: 'roleGrant', role: 'app', permission: { right: 'read', scope: { kind: 'range', key: 'b', end: 'b' } } },
     /must end after/,
   ],
-])('refuses %j before its first step', async (change, reason) => {
+])('the invalid access change %j is refused before its first step', async (change, reason) => {
   await addUser('app', [below('app/', 'read')]);
   const before = await state();
   await expect(make(change, passwordFor(change))).rejects.toThrow(reason);
@@ -312,7 +312,7 @@ it('a step without a response is read back, and a lost step fails with the steps
   expect((await make(enable)).outcome).toBe('Done: Grant the user root the role root. Turn authentication on.');
 });
 
-it('names the cause that the status knows, if a user is added but its role is not granted', async () => {
+it('if a user is added but granting its role times out, the error names the cause that the status knows', async () => {
   const overload = { text: '3 hosts are short of CPU.', nextStep: '', hostIds: [] };
   const health = () => ({ level: 'ok' as const, headline: 'Ready for writes.', overload });
   const { nodesFor } = access;

@@ -63,7 +63,7 @@ function acceptors(silentForMs: number): AcceptorsDeps {
   };
 }
 
-test('who hangs is unknown with the reason once the time is over, and holds nobody up for longer', async () => {
+test('the slots of an acceptor that hangs are unknown after the 3 s timeout, with the reason', async () => {
   const asked = fetchSlotRows(acceptors(800), { clusterId: 'c-test0001', fromSlot: 8, count: 3 });
   await vi.advanceTimersByTimeAsync(3000);
   const { acceptors: reported, rows } = await asked;
@@ -80,7 +80,7 @@ test('who hangs is unknown with the reason once the time is over, and holds nobo
   expect(rows.map(({ judgement }) => judgement.state)).toEqual(['chosen', 'chosen', 'empty']);
 });
 
-test('the newest slots end with the last that anybody has; who was silent before is waited for only a moment', async () => {
+test('the newest slots end at the highest of any acceptor, with only a brief wait for one already silent', async () => {
   const asked = fetchSlotRows(acceptors(4000), { clusterId: 'c-test0001', fromSlot: null, count: 4 });
   await vi.advanceTimersByTimeAsync(500);
   expect((await asked).rows.map(({ slot }) => slot)).toEqual([6, 7, 8, 9]);
@@ -101,14 +101,14 @@ describe('estimateDecisionTime', () => {
     return { query: (question: HistoryQuery) => queryHistory(history, question, START + 3_000_000) };
   }
 
-  test('is found to the second in what is kept by the second', async () => {
+  test('finds the second of a decision in history that has one-second samples', async () => {
     const log = historyOf((second) => [100 * second, second < 700 ? null : 100 * second - 30]);
     const at = (slot: number) => estimateDecisionTime(log, { slot, nodeIds, nowUnixMs: START + 3_000_000 });
     expect(await at(123_450)).toEqual({ afterUnixMs: START + 1_234_000, byUnixMs: START + 1_235_000 });
     expect(await at(100)).toEqual({ afterUnixMs: START, byUnixMs: START + 1000 });
   });
 
-  test('what was decided before the first sample has no lower bound; what no sample has yet came after the last', async () => {
+  test('gives no lower bound before the first sample, and dates an unsampled slot after the last sample', async () => {
     const log = historyOf((second) => [5000 + second, null]);
     const at = (slot: number) => estimateDecisionTime(log, { slot, nodeIds, nowUnixMs: START + 3_000_000 });
     expect(await at(17)).toMatchObject({ afterUnixMs: null });
@@ -117,7 +117,7 @@ describe('estimateDecisionTime', () => {
     expect(await estimateDecisionTime(silent, { slot: 17, nodeIds, nowUnixMs: START + 3_000_000 })).toBeNull();
   });
 
-  test('a period without samples makes the answer as wide as it is', async () => {
+  test('gives a range as wide as the gap for a slot decided in a period without samples', async () => {
     const log = historyOf((second) => (second > 500 && second < 900 ? [null, null] : [second, null]));
     expect(await estimateDecisionTime(log, { slot: 600, nodeIds, nowUnixMs: START + 3_000_000 })).toEqual({
       afterUnixMs: START + 500_000,

@@ -64,7 +64,7 @@ function listsOf(answer: (hostId: string) => unknown, recordings: NodeRecording[
 const notRunning = () =>
   new AgentError({ kind: 'notRunning', host: 'db3', command: '', message: '', nextStep: '', outcomeUnknown: false });
 
-test('the last minute adds up the nodes whatever their clocks, and names one that counts nothing', async () => {
+test("the last minute's traffic sums all nodes whatever their clocks, and names one that is not running", async () => {
   const lists = listsOf((hostId) => {
     if (hostId === 'h-00000003') throw notRunning();
     return trafficAt(hostId === 'h-00000001' ? 7 : 9e9);
@@ -77,7 +77,7 @@ test('the last minute adds up the nodes whatever their clocks, and names one tha
   ]);
 });
 
-test('the last minute names a node that has restarted within it', async () => {
+test("the last minute's traffic report names a node that has restarted within that minute", async () => {
   const spans = [12_000, 56_000, 65_000];
   const report = await fetchClientTraffic(
     listsOf(() => ({ ...trafficAt(NOW), spanMs: spans.shift() })),
@@ -89,14 +89,14 @@ test('the last minute names a node that has restarted within it', async () => {
 test.each([
   ['only failed connections', {}, { aborted: 13 }, '(failed to connect)'],
   ['requests without TLS beside failed connections', { ok: 1 }, { overLimit: 1 }, '–'],
-])('the certificate column of an address with %s', async (_, calls, refusedHandshakes, shown) => {
+])('the certificate column is correct for an address with %s', async (_, calls, refusedHandshakes, shown) => {
   const usage = { calls, refusedHandshakes, receivedBytes: 0, sentBytes: 0, lastFailure: null };
   const lists = listsOf(() => ({ ...trafficAt(NOW), clients: [{ ...client, certificate: null, ...usage }] }));
   const { rows } = trafficTables(await fetchClientTraffic(lists, { clusterId }), String).clients;
   expect(rows.map((row) => row.slice(0, 2))).toEqual([['10.0.0.7', shown]]);
 });
 
-test('a period takes its own lists only, dates requests, and says what the records lack', async () => {
+test("a period's traffic report counts only that period, dates requests, and says what the records lack", async () => {
   const lists = listsOf(
     () => null,
     [
@@ -115,7 +115,7 @@ test('a period takes its own lists only, dates requests, and says what the recor
   ]);
 });
 
-test('sizes come from the next node if one cannot tell, and are unknown if none can', async () => {
+test('prefix sizes come from the next node if one cannot answer, and are unknown if none can', async () => {
   const sizes = [{ prefix: 'a/', keys: 1, bytes: 9 }];
   const lists = listsOf((hostId) => {
     if (hostId !== 'h-00000002') throw notRunning();
@@ -128,7 +128,7 @@ test('sizes come from the next node if one cannot tell, and are unknown if none 
   });
 });
 
-test('facts for a bundle name no prefix, and still show that it is the same one', () => {
+test('a bundle replaces a key prefix with the same placeholder everywhere', () => {
   const nodes = [recording(0, [trafficAt(1)]), recording(1, [trafficAt(2)])];
   const settings = { heartbeatMs: 50, electionTimeoutMs: 300, acts: [], faults: [] };
   const text = JSON.stringify(redactedFacts({ clusterId, fromUnixMs: 0, toUnixMs: 1, nodes, ...settings }));

@@ -35,13 +35,13 @@ it('a node that has only traffic lists gives its served clients and idle watcher
   });
 });
 
-it('the clients are not all known if the lists are full, or if nothing can be read', () => {
+it('the list of recent clients is incomplete if the traffic lists are full, or if nothing can be read', () => {
   const lastMinute = lists({ clients: Array.from({ length: 20 }, (_, at) => row(`user-${at}`)) });
   const found = [of({ lastMinute }), of({}), of({ needs, lastMinute })];
   expect(found.map(({ isComplete }) => isComplete)).toEqual([false, false, true]);
 });
 
-it('a node that cannot be read leaves the clients incomplete only if it works', () => {
+it('a node that cannot be read makes the list of recent clients incomplete only if it works', () => {
   const read = { ...unread, nodeId: 'n-2', isWorking: true, needs };
   const found = [true, false].map((isWorking) => recentClientsOf([{ ...unread, isWorking }, read], NOW));
   expect(found.map(({ isComplete }) => isComplete)).toEqual([false, true]);
@@ -49,11 +49,11 @@ it('a node that cannot be read leaves the clients incomplete only if it works', 
 
 const served = { client: who('app'), isConnected: true, hasLoggedIn: true, uses: [], requestBytes: 0, txnOps: 0 };
 
-it('a login that a node reports counts, although no list has it', () => {
+it("a client's login that a node reports is listed, although no traffic list has it", () => {
   expect(of({ needs: { ...needs, clients: [served] } }).clients).toMatchObject([{ hasLoggedIn: true }]);
 });
 
-it('a watcher from before the start of a node watches any key, until a node lists its watches', () => {
+it("a watcher from before a node's start is assumed to watch any key, until a node lists its watches", () => {
   const holdings = [{ ...who('app'), connections: 1, watches: 1, leases: 0, bufferedBytes: 0 }];
   const recorded = [lists({ atUnixMs: NOW - 70_000, holdings })];
   const watcher = { ...served, uses: [{ method: 'Watch/Watch', prefix: 'app/' }] };

@@ -22,7 +22,7 @@ const faultId = 'f-00000001';
 const lease = { faultId, clusterId: 'c-00000001', title: 'it\'s "mine"', ttlMs: 300_000, undo: 'touch undone' };
 const view = newCommandFault(lease, { hostId: 'h-00000001', host: 'admin', isOwn: true }, 0);
 
-it('calls no command healed because its deadline has passed or its record is gone', () => {
+it('a custom fault is unknown, not healed, if its deadline has passed or its record on the host is gone', () => {
   expect(refreshFaultState(restoredFault(view, 0), 1e9, null).view).toMatchObject({
     state: 'unknown',
     endedAtUnixMs: null,
@@ -30,7 +30,7 @@ it('calls no command healed because its deadline has passed or its record is gon
   expect(withHostState(view, null, 1e9)).toMatchObject({ state: 'unknown', endedAtUnixMs: null });
 });
 
-describe.skipIf(process.platform !== 'linux')('the holder of a command', { timeout: 120_000 }, () => {
+describe.skipIf(process.platform !== 'linux')("a custom fault's holder process", { timeout: 120_000 }, () => {
   let home = '';
   beforeEach(() => void (home = mkdtempSync(join(tmpdir(), "sy '"))));
   afterEach(() => rmSync(home, { recursive: true, force: true, maxRetries: 5 }));
@@ -44,7 +44,7 @@ describe.skipIf(process.platform !== 'linux')('the holder of a command', { timeo
   const undone = () => eventually(() => poll()?.undoneMsAgo !== null).then(poll);
   const pidIn = (file: string) => eventually(() => Number(readFileSync(join(home, file), 'utf8')) || false);
 
-  it('undoes at the deadline without being asked, and leaves nothing', async () => {
+  it('runs the undo at the deadline without being asked, and can be cleared without a trace', async () => {
     ask(armFaultScript({ ...lease, ttlMs: 200 }, 'true'));
     await appears('undone');
     expect(await undone()).toMatchObject({ title: lease.title, hasExpired: true });
@@ -65,7 +65,7 @@ describe.skipIf(process.platform !== 'linux')('the holder of a command', { timeo
     expect(await undone()).toMatchObject({ run: { code: 7, said: 'no route' }, hasExpired: false });
   });
 
-  it('undoes a command that deletes the folder', async () => {
+  it("undoes a command that removes the fault's own directory", async () => {
     ask(armFaultScript(lease, `until [ -e go ]; do sleep 0.1; done; mv ${COMMAND_FAULTS_FOLDER} gone`));
     writeFileSync(join(home, 'go'), '');
     expect(await appears('undone')).toBe(true);
@@ -81,7 +81,7 @@ describe.skipIf(process.platform !== 'linux')('the holder of a command', { timeo
     await eventually(() => !existsSync(`/proc/${pid}/fd/0`));
   });
 
-  it('stays active while the undo fails, and takes a corrected one', async () => {
+  it('stays active while the undo fails, and accepts a corrected undo', async () => {
     ask(armFaultScript({ ...lease, undo: 'echo busy >&2; false' }, 'true'));
     ask(healFaultScript(faultId));
     const held = await eventually(() => [ask(listFaultsScript)].find((one) => one?.failedUndo && !one.isUndoing));

@@ -45,14 +45,14 @@ function injected() {
   };
 }
 
-it('does not begin an ended fault again for a late answer', () => {
+it('a late answer from a node does not reopen a fault that has ended', () => {
   const { answer, seconds } = injected();
   answer(54, 54, null);
   answer(50, 58, 1000);
   expect(seconds()).toEqual([0, 54]);
 });
 
-it('neither ends a fault nor makes it longer for a late answer', () => {
+it('a late answer from a node neither ends a fault nor extends it', () => {
   const { answer, seconds } = injected();
   answer(-1, 6, null);
   expect(seconds()).toEqual([0, null]);
@@ -61,7 +61,7 @@ it('neither ends a fault nor makes it longer for a late answer', () => {
   expect(seconds()).toEqual([0, 54]);
 });
 
-it("takes the times from the node's events, and keeps them when a later engine gets those with a rough clock", () => {
+it("a fault takes its times from the node's events, and keeps them if a later engine's clock offset differs", () => {
   const { answer, event, reopen, seconds } = injected();
   answer(60, 60, null);
   event('faultInjected', 2);

@@ -35,20 +35,20 @@ function leaders(beliefs: readonly string[], events: NodeRecording['events'] = [
   return values.map((value) => (Number.isInteger(value) ? value : '.')).join('');
 }
 
-it('takes a creation for no outage', () => {
+it('the seconds without a leader while a cluster is created are not charted as an outage', () => {
   const beliefs = ['00110', '00110', '..110'];
   expect(leaders(beliefs, [{ kind: 'runBegan', atUnixMs: 1e6, text: '' }])).toBe('..110');
   expect(leaders(beliefs)).toBe('00110');
 });
 
-it('does not believe a cut-off node while the others miss a second, but when they stay silent', () => {
+it("a cut-off node's claim of no leader is ignored while the others miss a second, but not if they stay silent", () => {
   expect(leaders(['1.1....', '1.1....', '0000000'])).toBe('1.1..00');
 });
 
 it.each([
   ['unknown while a node without a record is heard', 20, Number.NaN],
   ['that of the other nodes once that node is silent', 0, 12],
-])("takes the cluster's write rate as %s", (_, heartbeats, rate) => {
+])("the cluster's write rate from flight records is %s", (_, heartbeats, rate) => {
   const figures = { atUnixMs: 1e6, spanMs: 1000, writes: 12, believedLeader: 1, hasQuorum: 1 };
   const samples = [recordedSampleSchema.parse({ ...figures, peers: [{ memberSlot: 2, heartbeats }] })];
   const node = { nodeId: 'n-00000001', hostId: 'h-00000001', memberSlot: 1, samples, events: [], problem: null };

@@ -22,21 +22,21 @@ function endSecond(way: NodeRunEnd['way'], peerRecordsUpTo: number, events: Node
   return 40 - (withCorrectedEndTimes(nodes, 0)[0]?.events.at(-1)?.lastRun?.agoMs ?? 0) / 1000;
 }
 
-test('a run ends when a peer last heard it, not where its record breaks off', () => {
+test("a node's run ends when a peer last heard it, not where its flight record breaks off", () => {
   expect(endSecond('hostRestarted', 60)).toBe(18.3);
   expect(endSecond('failed', 60)).toBe(18.3);
 });
 
-test('if the peers lost power too, the seconds that were not synced are no outage', () => {
+test('if the peers lost power too, the seconds missing from the unsynced record do not count as downtime', () => {
   expect(endSecond('hostRestarted', 12)).toBe(20);
   expect(endSecond('killed', 5)).toBe(10);
 });
 
-test('a recorded exit is exact', () => {
+test('the end time of a run is not corrected if the node recorded its exit', () => {
   expect(endSecond('hostRestarted', 5, [{ atUnixMs: 10_000, kind: 'runEnded', text: '' }])).toBe(10);
 });
 
-test('a killed process existed as long as a peer found its port open and unread', () => {
+test('a killed process is known to have existed for as long as a peer found its port open and unread', () => {
   const began = {
     atUnixMs: 40_000,
     kind: 'runBegan',

@@ -12,7 +12,7 @@ const knowing = (lastAtUnixMs: number | null) => ({ sample: { backups: { lastAtU
 const lastOf = (...members: object[]) =>
   backupsViewOf({ cluster: {}, members } as unknown as ClusterStatus).lastAtUnixMs;
 
-it('says that there is no backup only if all nodes report', () => {
+it('the backup status says that there is no backup only if all nodes report', () => {
   expect(lastOf(knowing(null), knowing(null))).toBeNull();
   expect(lastOf(knowing(null), { sample: null })).toBeUndefined();
   expect(lastOf(knowing(5), { sample: null })).toBe(5);
@@ -34,7 +34,7 @@ function statusOf(cluster: object, ...reports: (object | undefined)[]) {
   return { cluster, members, hosts: new Map() } as unknown as ClusterStatus;
 }
 
-it('shows what each node does, and apart from it what is only wanted', () => {
+it("the backup status shows each node's active schedule, and separately the settings not yet applied", () => {
   expect(backupsViewOf(statusOf(hourly, asWanted, asWanted)).notApplied).toBeUndefined();
   const behind = statusOf(hourly, { everyMs: 6 * HOUR_MS, handling: summarizeBackupSettings() }, undefined);
   expect(describeActiveBackupSchedule(backupsViewOf(behind))).toBe(
@@ -44,12 +44,12 @@ it('shows what each node does, and apart from it what is only wanted', () => {
   expect(describeOffHostBackups(backupsViewOf(behind))).toContain('no node sends new backups there');
 });
 
-it('takes what was last applied if no node reports', () => {
+it('the backup status shows the last applied settings if no node reports', () => {
   const changed = { ...hourly, settings: {}, lastApplied: hourly };
   expect(backupsViewOf(statusOf(changed))).toMatchObject({ inEffect: [asWanted], notApplied: { everyMs: null } });
 });
 
-it('warns of a folder on the own disk until a newer backup has left it', () => {
+it("the status warns of a backup directory on a host's own disk until a newer backup is stored elsewhere", () => {
   const causes = (...reports: object[]) =>
     backupCautions(statusOf({ ...hourly, place: 'system' }, ...reports)).map(({ cause }) => cause);
   const stayed = { ...asWanted, ownDiskOf: 2 };
@@ -57,7 +57,7 @@ it('warns of a folder on the own disk until a newer backup has left it', () => {
   expect(causes(stayed, { ...asWanted, lastAtUnixMs: 6 })).toEqual([]);
 });
 
-it('names every host with the directory on its own disk, and warns only until the health does', () => {
+it('the status names every host with the backup directory on its own disk, first as a caution, then a problem', () => {
   const found = (isLasting: boolean) => ({
     ...asWanted,
     verification: { ownDiskOf: 3, problem: { kind: 'ownDisk', isLasting } },
@@ -70,7 +70,7 @@ it('names every host with the directory on its own disk, and warns only until th
   expect(backupCautions(late)).toEqual([]);
 });
 
-it('says what a loss of all hosts would cost, and what it does not know', () => {
+it('the backup status says what the loss of all hosts would cost, or why that is unknown', () => {
   const costOf = (status: ClusterStatus, leads = true) => {
     const members = status.members.map((one) => ({ ...one, sample: { ...one.sample, revision: 1300 } }));
     const { loss } = backupsViewOf({ ...status, members, leader: leads ? { memberSlot: 1 } : null } as ClusterStatus);

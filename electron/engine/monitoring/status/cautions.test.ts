@@ -8,7 +8,7 @@ function viewWith(change: Record<number, Change>) {
 }
 const [logout, reboot] = [{ service: { endsAt: 'logout' } }, { service: { endsAt: 'reboot' } }] as const;
 
-it('names the nodes that a logout or a reboot would leave down, and keeps the health', () => {
+it('the status cautions name the nodes that a logout or a reboot would leave down, and the health stays ok', () => {
   const { cautions, health } = viewWith({ 1: reboot, 2: logout, 3: reboot });
   expect(cautions).toMatchObject([
     {
@@ -21,6 +21,6 @@ it('names the nodes that a logout or a reboot would leave down, and keeps the he
   expect(health.level).toBe('ok');
 });
 
-it('says nothing of nodes that last', () => {
+it('the status has no cautions if all nodes survive a logout and a reboot', () => {
   expect(viewWith({}).cautions).toBeUndefined();
 });

@@ -31,7 +31,7 @@ it.each([
   expect((healthOf(status).remedies ?? []).filter(({ kind }) => kind === 'limitClient')).toHaveLength(count);
 });
 
-it('advises on a full quota while a learner waits for a quorum', () => {
+it('the status advises on a full quota even if the cluster has a learner and no quorum', () => {
   const largeHolders = [{ ...shop, ...held, leases: 9e4, excessive: ['leases' as const] }];
   const sample = {
     serving: { ...served, largeHolders },
@@ -65,7 +65,7 @@ it.each<[string, Partial<ClientServiceReport>, number, string]>([
   ['a limit that fails requests', failing(5), 128, 'unlimitClient'],
   ['a block', failing(0), 128, ''],
   ['a blocked API server', { ...failing(0), apiServers: [shop] }, 128, 'unlimitClient'],
-])('advises on %s', (_, report, maxConnections, steps) => {
+])('the status offers the expected remedies for %s', (_, report, maxConnections, steps) => {
   const serving = { ...served, ...report };
   const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
   const status = clusterStatusOf({ ...observed, cluster: { ...observed.cluster, settings: { maxConnections } } });
@@ -76,14 +76,14 @@ it.each<[string, Partial<ClientServiceReport>, number, string]>([
 });
 
 it.each(['watches', 'bufferedBytes', 'history', 'requests', 'connections'] as const)(
-  'offers a block for %s last',
+  "the advice on a client's excessive %s offers blocking the client last",
   (resource) => {
     const [, remedies = []] = adviceOnClientDemand({ resource, client: 'shop', isLeak: resource === 'connections' });
     expect([remedies[0], remedies.at(-1)]).toEqual(['showClients', { kind: 'limitClient', client: 'shop', rate: 0 }]);
   },
 );
 
-it('does not raise a setting again before it is applied', () => {
+it('the status does not advise raising a setting further before its pending value is applied', () => {
   const serving = { ...served, ...full };
   const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
   const lastApplied = { heartbeatMs: 50, electionTimeoutMs: 300, settings: { maxConnections: 3000 } };

@@ -6,10 +6,10 @@ import { clusterView } from './views.ts';
 const SLOTS = [1, 2, 3];
 const quiet: ClientServiceReport = { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: 0 };
 
-describe('health', () => {
+describe("the cluster's health", () => {
   const unseen = { ageMs: 9000, isHeard: true };
 
-  test('names the reason and the ways out', () => {
+  test('is bad if all client ports are blocked, with the reason and the remedies', () => {
     const probesOf = (from: number) =>
       SLOTS.filter((to) => to !== from).map((memberSlot) => ({ memberSlot, state: 'dropped' as const }));
     const change = Object.fromEntries(
@@ -24,7 +24,7 @@ describe('health', () => {
     expect(health.remedies?.map(({ kind }) => kind)).toEqual(['readRunbook', 'unwatchPorts']);
   });
 
-  test("follows the console's probes, unless the node has just served a client", () => {
+  test("is bad if the console's probes fail, but only a warning if the node has just served a client", () => {
     const consoleProbes = [{ memberSlot: 1, state: 'dropped' as const }];
     const levelAt = (writesPerSecond: number) =>
       clusterView({ ...observedExample({ voters: 1, change: { 1: { writesPerSecond } } }), consoleProbes }).health
@@ -75,7 +75,7 @@ describe('health', () => {
     expect(healthAt(29, 29).remedies).toEqual([{ kind: 'rotateCertificates', cluster: 'orders' }]);
   });
 
-  test('a new cluster without a quorum is starting', () => {
+  test('calls a new cluster without a quorum starting, not stopped', () => {
     const observed = observedExample({ voters: 3, change: { 2: { sample: false }, 3: { sample: false } } });
     expect(clusterView(observed).health.headline).toBe('Writes have stopped: node-2 and node-3 are starting.');
     expect(clusterView({ ...observed, isNew: true }).health).toMatchObject({ level: 'unknown', headline: 'Starting.' });

@@ -27,7 +27,7 @@ const chain = [1, 2, 3, 4, 5].flatMap((from) =>
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
 const lost: Change = { ageMs: 60_000 };
 
-it('names the symptoms that the headline describes', () => {
+it('the symptom keys match the problem that the health headline describes', () => {
   const keysOf = (change: Record<number, Change>) =>
     symptomKeysOf(clusterStatusOf(observedExample({ voters: 3, change })));
   expect(keysOf({ 2: stopped })).toEqual([expect.stringMatching(/^noMargin/)]);
@@ -299,8 +299,8 @@ const table: [string, Example, string, string, string][] = [
   ],
 ];
 
-describe('is it fine?', () => {
-  it.each(table)('%s', (...[, example, level, headline, detail]) => {
+describe("the cluster's health", () => {
+  it.each(table)('has the expected level, headline and detail: %s', (...[, example, level, headline, detail]) => {
     const {
       remedies: _remedies,
       points: _points,
@@ -310,7 +310,7 @@ describe('is it fine?', () => {
     expect(said).toEqual({ level, headline, detail });
   });
 
-  it('is a chain that serves, whichever of its inner nodes leads', () => {
+  it('is ready for writes in a chain partition, whichever inner node leads', () => {
     const say = (leader: number, change: Record<number, Change>) => {
       const fault = { ...observedExample({ voters: 3, partition: [[1], [2]] }).faults[0]!, links: chain };
       return healthOf(clusterStatusOf({ ...observedExample({ voters: 5, leader, change }), faults: [fault] }));
@@ -328,7 +328,7 @@ describe('is it fine?', () => {
     });
   });
 
-  it('does not count who hears the leader and is not heard by it', () => {
+  it('does not count a node as working if it hears the leader but the leader does not hear it', () => {
     const peers = [2, 3].map((memberSlot) => ({
       memberSlot,
       connected: true,
@@ -351,7 +351,7 @@ describe('is it fine?', () => {
     );
   });
 
-  it('is not green while a fault is active, though all work', () => {
+  it('is a warning while a fault is active, although all nodes work', () => {
     const observed = observedExample({ voters: 3 });
     const fault = { ...observedExample({ voters: 3, partition: [[1], [2]] }).faults[0]!, links: isolateMember(3, [2]) };
     expect(healthOf(clusterStatusOf({ ...observed, faults: [fault] }))).toMatchObject({ level: 'warn' });
@@ -360,7 +360,7 @@ describe('is it fine?', () => {
 
 // The level is the exit code of the status command.
 it.each(['puts are refused, and this node votes for nothing', 'in other words'])(
-  'goes by the kind of an alarm: %s',
+  "the health level depends on an alarm's kind, not on its text: %s",
   (text) => {
     const levelUnder = (kind: AlarmKind) => {
       const alarmed: Change = { sample: { activeAlarms: [{ kind, text }] } };
@@ -371,7 +371,7 @@ it.each(['puts are refused, and this node votes for nothing', 'in other words'])
   },
 );
 
-it('names a host that is short of CPU, and changes nothing for scripts', () => {
+it('the health names a host that is short of CPU, and keeps the level that scripts see', () => {
   const well = healthOf(clusterStatusOf(observedExample({ voters: 3 })));
   expect(well.overload).toBeUndefined();
   expect(healthOf(clusterStatusOf(observedExample({ voters: 3, change: { 2: { isHostBusy: true } } })))).toEqual({

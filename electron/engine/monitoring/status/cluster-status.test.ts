@@ -21,12 +21,12 @@ it.each([
   [3, 4, true],
   [2, 5, false],
   [3, 5, true],
-])('%i nodes of %i are a quorum: %s', (working, voters, isQuorum) => {
+])('%i working nodes of %i are a quorum: %s', (working, voters, isQuorum) => {
   const status = statusOf(working, voters, stopped);
   expect(isServing(status)).toBe(isQuorum);
 });
 
-it('does not know whether one node of three has a quorum with those that do not report', () => {
+it('the quorum is unknown if one node of three works and the others do not report', () => {
   const status = statusOf(1, 3, unheard);
   expect(isServing(status)).toBeNull();
 });

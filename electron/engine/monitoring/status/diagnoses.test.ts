@@ -33,12 +33,12 @@ const under = (kind: AlarmKind): Change => ({
 });
 const everywhere = (change: Change) => ({ change: { 1: change, 2: change, 3: change } });
 
-it('finds nothing in a healthy cluster, or in one that is being created', () => {
+it('a healthy cluster, or one that is being created, has no diagnosis', () => {
   expect(diagnosed({})).toEqual([]);
   expect(diagnosed({ change: { 2: frozen(2) } }, { isNew: true })).toEqual([]);
 });
 
-it('blames the frozen majority with its hosts, and not the node that waits for it', () => {
+it('the diagnosis blames a frozen majority with its hosts, not the node that waits for it', () => {
   expect(diagnosed({ change: { 1: alone, 2: frozen(2), 3: frozen(3) } })).toMatchObject([
     {
       level: 'bad',
@@ -52,30 +52,30 @@ it('blames the frozen majority with its hosts, and not the node that waits for i
   ]);
 });
 
-it('does not call a node cut off that waits for two full disks', () => {
+it('the diagnosis does not call a node cut off that is waiting for two nodes with full disks', () => {
   expect(inShort({ change: { 1: alone, 2: under('diskFull'), 3: under('diskFull') } })).toEqual([
     'diskFull 23 showHost',
   ]);
 });
 
-it('tells a real cut from an injected one', () => {
+it('the diagnosis distinguishes a real network cut from an injected one', () => {
   expect(inShort({ change: { 3: alone } })).toEqual(['cutOff 3 showHost']);
   expect(inShort({ change: { 3: alone }, partition: [[1, 2], [3]] })).toEqual(['injectedFault 3 healFaults']);
   expect(inShort({ partition: [[2], [3]] })).toEqual(['injectedFault  healFaults']);
 });
 
-it('says once what all nodes say', () => {
+it('an alarm that all nodes raise gives a single diagnosis', () => {
   const cluster = { ...observedExample({ voters: 3 }).cluster, settings: { quotaBytes: 1 << 26 } };
   expect(inShort(everywhere(under('memoryShort')), { cluster })).toEqual(['quotaReached 123 raiseQuota']);
   expect(inShort(everywhere(under('activated')))).toEqual(['alarmActivated 123 disarmAlarms']);
   expect(diagnosed(everywhere(under('snapshotFailed')))[0]?.cause).toBe('All 3 nodes report: it hurts.');
 });
 
-it('names the host of a node that cannot store the maintenance lock', () => {
+it('the diagnosis names the host of a node that cannot store the maintenance lock', () => {
   expect(diagnosed({ change: { 2: under('lockUnstorable') } })[0]?.cause).toBe('node-2 on host-2 reports: it hurts.');
 });
 
-it('names a blocked client port, unless nobody finds it blocked', () => {
+it('the diagnosis names a blocked client port, or the injected fault that blocks it', () => {
   const probes = (state: 'ok' | 'dropped') => ({
     consoleProbes: [1, 2, 3].map((memberSlot) => ({ memberSlot, state: memberSlot === 2 ? state : ('ok' as const) })),
   });
@@ -90,7 +90,7 @@ it('names a blocked client port, unless nobody finds it blocked', () => {
   expect(diagnosed({}, probes('ok'))).toEqual([]);
 });
 
-it('names a slow disk with its figure', () => {
+it('the diagnosis of a slow disk gives its sync time', () => {
   const change = { 2: { slowSyncMs: 312 } };
   expect(diagnosed({ change })[0]?.cause).toBe('node-2 on host-2 has a slow disk: a sync takes 310 ms.');
   expect(diagnosed({ change: { ...change, 3: { slowSyncMs: 600 } } })[0]?.nextStep).toContain(
@@ -98,7 +98,7 @@ it('names a slow disk with its figure', () => {
   );
 });
 
-it('does not blame a disk for syncs that pauses of the process explain', () => {
+it('the diagnosis does not blame a disk for syncs that pauses of the process explain', () => {
   expect(diagnosed({ change: { 2: { slowSyncMs: 96, sample: { eventLoopLagMs: 687 } } } })).toEqual([]);
 });
 
@@ -115,7 +115,7 @@ it.each([
   expect(found[0]?.kind).toBe(step === 'faster disk' ? 'diskSlow' : 'starved');
 });
 
-it('puts expired certificates first, and those that expire soon last', () => {
+it('expired certificates are the first diagnosis, and certificates that expire soon the last', () => {
   const ending = (expireAtUnixMs: number) => ({
     change: { 1: { sample: { certificates: certificatesUntil(expireAtUnixMs) } }, 3: { ageMs: 9000 } },
   });
@@ -126,7 +126,7 @@ it('puts expired certificates first, and those that expire soon last', () => {
 it.each([
   [2, []],
   [3, ['unwatchPorts']],
-])('advises on a failing port of node 2 with a cut of clients at node %i', (slot, remedies) => {
+])("node 2's failing port is blamed on a client fault only if it is on node 2 (here: node %i)", (slot, remedies) => {
   const nodes = [{ nodeId: nodeIdOf(slot), state: 'active' as const, droppedMessages: 1, failure: null }];
   const status = clusterStatusOf({
     ...observedExample({ voters: 3 }),
@@ -140,7 +140,7 @@ it.each([
   );
 });
 
-it('blames a firewall only for a long silence between running nodes that found no other reason', () => {
+it('the diagnosis blames a firewall only for a long silence between running nodes with no other reason', () => {
   const step = (heardMsAgo: number, more: Partial<NodeSample> = {}, reverseMs = heardMsAgo) => {
     const peer = (memberSlot: number, silentMs: number) => ({
       memberSlot,
@@ -178,7 +178,7 @@ it.each<[string, Change, boolean]>([
   ['are slow', { slowSyncMs: 2000 }, false],
   ['have just become slow', { sample: { writePendingMs: 900 } }, false],
   ['are idle for lack of a leader', alone, false],
-])('compares a hanging disk with other disks that %s before it offers a replacement', (_, other, isOffered) => {
+])("replacing a hanging disk's node is offered only if the other disks are fine (they %s)", (_, other, isOffered) => {
   const remedies = diagnosed({ change: { 1: other, 2: other, 3: { isDiskHanging: true } } }).flatMap(
     (one) => one.remedies ?? [],
   );
@@ -188,7 +188,7 @@ it.each<[string, Change, boolean]>([
 it.each([
   ['unanswered', ['readRunbook']],
   ['dropped', ['readRunbook', 'unwatchPorts']],
-] as const)('advises on probes that are %s at a node with a hanging disk', (state, remedies) => {
+] as const)('probes that are %s at a node with a hanging disk get the expected remedies', (state, remedies) => {
   const status = clusterStatusOf({
     ...observedExample({ voters: 3, change: { 2: { isDiskHanging: true } } }),
     consoleProbes: [1, 2, 3].map((memberSlot) => ({ memberSlot, state: memberSlot === 2 ? state : 'ok' })),

@@ -11,7 +11,7 @@ test.for([
   expect(remedies.map(({ kind }) => kind)).toEqual(kinds);
 });
 
-test('the export from a former source that this console lacks names it by its id, for another console', () => {
+test("the remedy to export a former source's writes names it by ID if only another console has it", () => {
   const formerSource = { copiedUpTo: 4, foundAt: 6, lackedWrites: 2, mayLackMore: false, isWiped: false };
   const exportAt = (replaced: ClusterStatus['replaced']) => {
     const cluster = { name: 'second', duties: { standby: { name: 'first', clusterId: 'c-first001' } } };

@@ -7,7 +7,7 @@ import { clusterView } from './views.ts';
 it.for([
   [true, ['rotateCertificates']],
   [false, ['rotateCertificates', 'removeNode']],
-] as const)('has a way out for a node that was left out (its host reports: %s)', ([fresh, kinds]) => {
+] as const)('a node left out of a certificate rotation gets remedies (its host reports: %s)', ([fresh, kinds]) => {
   const keys = { authorityKey: 'copied', replacement: null, leftOut: ['n-00000003'] } as const;
   const members = [{ nodeId: 'n-00000003', name: 'node-3', fresh }];
   const { remedies = [] } = remediesOf(unfinishedRotationAdvice({ cluster: { name: 'orders' }, keys, members }));
@@ -23,7 +23,7 @@ function viewWith(trustsSinceUnixMs: number, more: Partial<ClusterTlsKeysState> 
   });
 }
 
-it('tells a console that another one has replaced the authority, and does not blame the ports', () => {
+it('the status says that another console has replaced the CA, and does not blame the ports', () => {
   expect(viewWith(NOW + 1000)).toMatchObject({
     health: { level: 'ok' },
     keys: { authorityKey: 'missing' },
@@ -35,7 +35,7 @@ it.for([
   ['a node still trusts its CA', NOW, {}],
   ['a node was left out of a replacement', NOW - 1000, {}],
   ['it replaces the CA itself', NOW + 1000, { ifAbandoned: 'newAuthority' }],
-] as const)('does not take a console to be behind if %s', ([, since, more]) => {
+] as const)("the status does not call a console's CA outdated if %s", ([, since, more]) => {
   const view = viewWith(since, more);
   expect(view).toMatchObject({ health: { level: 'warn' }, keys: { authorityKey: 'onlyHere' }, unfinished: [] });
 });

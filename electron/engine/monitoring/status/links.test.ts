@@ -10,7 +10,7 @@ import { availabilityOf, CutLinks } from './links.ts';
 
 const five = [1, 2, 3, 4, 5];
 
-describe('who can lead and who works', () => {
+describe('the availability under cut links', () => {
   it.each([
     ['nothing cut', five, [], 1, { working: five, candidates: five, leader: 1 }],
     ['two dead', [1, 2, 3], [], 4, { working: [1, 2, 3], candidates: [1, 2, 3], leader: null }],
@@ -50,11 +50,11 @@ describe('who can lead and who works', () => {
       1,
       { working: five, candidates: [3], leader: 3 },
     ],
-  ])('%s', (...[, alive, cut, leader, expected]) => {
+  ])('has the expected working nodes, candidates and leader: %s', (...[, alive, cut, leader, expected]) => {
     expect(availabilityOf({ alive, cut: new CutLinks(cut), size: 3, leader })).toEqual(expected);
   });
 
-  it('gives every member of a ring of majorities its own majority', () => {
+  it('makes every member of a ring of majorities a leader candidate', () => {
     const cut = new CutLinks(majoritiesRingPartition(five));
     const { candidates, working } = availabilityOf({ alive: five, cut, size: 3, leader: null });
     expect(candidates).toEqual(five);

@@ -23,7 +23,7 @@ function isLost(changes: readonly Change[], hasFailed = true): boolean {
   return hasLostMajority(clusterStatusOf({ ...observed, hosts }));
 }
 
-describe('a recovery is offered', () => {
+describe('the majority counts as lost, so that a recovery is offered,', () => {
   it('if too many nodes are unreachable or cannot start', () => {
     expect(isLost([alone, unheard, unheard])).toBe(true);
     expect(isLost([alone, refusing, unheard])).toBe(true);
@@ -36,18 +36,18 @@ describe('a recovery is offered', () => {
     expect(isLost([{ sample: { ...alone.sample, activeAlarms } }, alone, unheard])).toBe(true);
   });
 
-  it('not if starting a node brings the quorum back', () => {
+  it('but not if starting a node brings the quorum back', () => {
     expect(isLost([alone, stopped, unheard])).toBe(false);
   });
 
-  it('not if the console is the one that is cut off, or is still connecting', () => {
+  it('but not if the console is the one that is cut off, or is still connecting', () => {
     expect(isLost([{}, unheard, unheard])).toBe(false);
     expect(isLost([unheard, unheard, unheard])).toBe(false);
     expect(isLost([alone, unheard, unheard], false)).toBe(false);
   });
 });
 
-it('ignores the claims of an earlier generation, and tells a console that is behind', () => {
+it('the status ignores nodes of an earlier generation, and says that another console has recovered', () => {
   const configuration = { configId: 1, voters: [1], learners: [] };
   const former: Change = {
     sample: { believedLeader: 2, leaderBallot: 9218, configuration: { configId: 7, voters: [1, 2, 3], learners: [] } },
@@ -70,7 +70,7 @@ it.for<[string, Change[], string[], number]>([
   ['node-1, node-2 and node-3 are not found', [unheard, unheard, unheard], ['applyPlan', 'recoverCluster'], 3],
   ['recover the cluster', [alone, refusing, refusing], ['showLog', 'recoverCluster'], 2],
   ['replace the node', [alone, stopped, refusing], ['startNode', 'showLog', 'replaceNode'], 1],
-])('offers a way on for nodes without their data: %s', ([said, changes, remedies, lacking]) => {
+])('the status offers remedies for nodes without their data: %s', ([said, changes, remedies, lacking]) => {
   const observed = observedExample({ voters: 3, change: Object.fromEntries(changes.map((one, at) => [at + 1, one])) });
   const foundNodeIds = [...observed.observations.keys()];
   const hosts = new Map([...observed.hosts].map(([id, host]) => [id, { ...host, foundNodeIds }]));

@@ -16,11 +16,11 @@ function stepsWith(second: Change, also: Partial<ObservedCluster> = {}): string[
 const stopped = { service: { state: 'stopped' }, sample: false } as const;
 const under = (alarm: Omit<Alarm, 'text'>) => ({ sample: { activeAlarms: [{ ...alarm, text: '' }] } });
 
-it('advises nothing for a healthy cluster', () => {
+it('the status advises no next step for a healthy cluster', () => {
   expect(stepsWith({})).toEqual([]);
 });
 
-it('starts a stopped node, but heals the fault that holds one down', () => {
+it('the status advises starting a stopped node, or healing the fault that keeps it down', () => {
   expect(stepsWith(stopped)).toEqual(['startNode node-2']);
   const nodes = [{ nodeId: nodeIdOf(2), state: 'active', droppedMessages: null, failure: null } as const];
   const fault = { ...faultExample([]), disables: 'process', nodes } as const;
@@ -35,11 +35,11 @@ it.for([
   ['diskFull', ['readRunbook disk-full']],
   ['invariantViolated', ['showLog node-2', 'startNode node-2', 'replaceNode node-2']],
   [undefined, ['startNode node-2']],
-] as const)('follows the exit %s', ([exitReason, steps]) => {
+] as const)('the status advises the expected steps after the node exit %s', ([exitReason, steps]) => {
   expect(stepsWith({ service: { state: 'failed', exitReason }, sample: false })).toEqual(steps);
 });
 
-it('names a violated invariant, and starts the nodes first even if a majority has stopped', () => {
+it('the status names a violated invariant, and advises a start first, even if a majority has stopped', () => {
   const failed = { service: { state: 'failed', exitReason: 'invariantViolated' }, sample: false } as const;
   const alone = { sample: { role: 'follower', quorumConnected: false } } as const;
   const view = clusterView(clusterStatusOf(observedExample({ voters: 3, change: { 1: alone, 2: failed, 3: failed } })));
@@ -48,7 +48,7 @@ it('names a violated invariant, and starts the nodes first even if a majority ha
   expect(JSON.stringify(view.diagnoses)).not.toContain('replaceNode');
 });
 
-it('finishes an interrupted restore instead of starting a node on the data that it replaces', () => {
+it('the status advises finishing an interrupted restore, not starting a node on the data that it replaces', () => {
   const { cluster } = observedExample({ voters: 3 });
   const after = (hasServed: boolean) => {
     const beginnings = [{ generation: 2, kind: 'restore', beganAtUnixMs: NOW, hasServed } as const];
@@ -59,33 +59,33 @@ it('finishes an interrupted restore instead of starting a node on the data that 
   expect([after(false), after(true)]).toEqual([['continueChange', 'abandonChange'], ['startNode node-2']]);
 });
 
-it('repairs nothing of a cluster that is half destroyed', () => {
+it('the status advises no repair for a cluster that is half destroyed', () => {
   const { cluster } = observedExample({ voters: 3 });
   expect(stepsWith(stopped, { cluster: { ...cluster, lifecycle: 'destroying' } })).toEqual([]);
 });
 
-it('neither starts nor replaces a node whose data are half moved', () => {
+it('the status advises an apply, not a start or a replacement, for a node whose data is half moved', () => {
   const members = observedExample({ voters: 3 }).members.map((member) => ({ ...member, moving: { to: '/srv' } }));
   const refusing = { service: { state: 'failed', exitReason: 'dataRefused' }, sample: false } as const;
   expect([stepsWith(stopped, { members }), stepsWith(refusing, { members })]).toEqual([['applyPlan'], ['applyPlan']]);
 });
 
-it('replaces the member that an alarm is about, not the one that raises it', () => {
+it('the status advises replacing the member that an alarm is about, not the one that raises it', () => {
   expect(stepsWith(under({ kind: 'peerDisk', memberSlot: 3 }))).toEqual(['replaceNode node-3']);
 });
 
-it('does not replace the node that raises an alarm about a former member', () => {
+it('the status does not advise replacing a node that raises an alarm about a former member', () => {
   expect(stepsWith(under({ kind: 'peerDisk', memberSlot: 9 }))).toEqual([]);
 });
 
-it('does not start a node that runs with a damaged log', () => {
+it('the status advises the log and a runbook, not a start, for a node that runs with a damaged log', () => {
   expect(stepsWith(under({ kind: 'logDamaged' }))).toEqual(['showLog node-2', 'readRunbook disk-or-host-dead']);
 });
 
 it.for([
   [{}, 'replace the node.', true],
   [under({ kind: 'logDiffers' }), 'replace this node last.', false],
-] as const)('replaces a node that lost writes only if the quorum can spare it: %#', ([first, end, isOffered]) => {
+] as const)('replacing a node that lost writes is offered only if it can be spared (%#)', ([first, end, isOffered]) => {
   const change = { 1: first, 2: under({ kind: 'peerLog', memberSlot: 3 }) };
   const { diagnoses } = clusterView(observedExample({ voters: 3, change }));
   const found = diagnoses?.find(({ nextStep }) => nextStep.startsWith('The disk of node-3 on host-3 has lost writes'));
@@ -93,14 +93,14 @@ it.for([
   expect(found?.remedies?.some(({ kind, node }) => kind === 'replaceNode' && node === 'node-3')).toBe(isOffered);
 });
 
-it('has a node whose log differs saved before anything is replaced', () => {
+it('the status advises only the runbook, not a replacement, for a node whose log differs', () => {
   const steps = (alarm: Parameters<typeof under>[0]) => stepsWith(under(alarm)).join();
   expect(steps({ kind: 'peerLog', memberSlot: 3 })).toMatch(/replaceNode node-3.*readRunbook/);
   for (const kind of ['logDiffers', 'logsSplit', 'peerLogDiffers'] as const)
     expect(steps({ kind, ...(kind === 'peerLogDiffers' && { memberSlot: 3 }) })).toBe('readRunbook replicas-differ');
 });
 
-it('raises the quota only if there is one', () => {
+it('the status advises raising the quota only if one is configured', () => {
   const cluster = { ...observedExample({ voters: 3 }).cluster, settings: { quotaBytes: 1 << 26 } };
   const short = under({ kind: 'memoryShort' });
   expect(stepsWith(short)).toEqual(['showClients', 'readRunbook quota-reached']);
@@ -112,7 +112,7 @@ it('raises the quota only if there is one', () => {
   ]);
 });
 
-it('replaces certificates once they have expired', () => {
+it('the status advises replacing the certificates once they have expired', () => {
   expect(stepsWith({}, { certificatesExpireAtUnixMs: NOW + 1 })).toEqual([]);
   expect(stepsWith({}, { certificatesExpireAtUnixMs: NOW })).toEqual([
     'rotateCertificates',
@@ -134,7 +134,7 @@ it.for([
     { code: 'EACCES', path: '/srv/n-00000002/data/synced' },
     /\(synod, .*all of \/srv\/n-00000002\/data \(chown/,
   ],
-] as const)('shows a crash loop as a failure, with its error: %s %j', ([exitReason, systemError, step]) => {
+] as const)('a crash loop is shown as a failure, with its error: %s %j', ([exitReason, systemError, step]) => {
   const service = { state: 'restarting', restarts: 5, exitReason, systemError } as const;
   const { nodes, diagnoses } = clusterView(observedExample({ voters: 3, change: { 2: { service, sample: false } } }));
   expect(nodes[1]?.condition).toBe('failed');
@@ -142,7 +142,7 @@ it.for([
   expect(diagnoses?.[0]?.nextStep).toMatch(step);
 });
 
-it('blames no firewall for a node that cannot resolve its peers', () => {
+it('the status blames name resolution, not a firewall, for a node that cannot resolve its peers', () => {
   const { sample } = under({
     kind: 'nameUnresolved',
     memberSlot: 1,

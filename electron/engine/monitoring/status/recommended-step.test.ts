@@ -47,7 +47,7 @@ it.each<[string, string, Change[], number[][]?]>([
     'showHost',
     [{}, { isDiskHanging: true }, lost],
   ],
-])('%s', (...[nextStep, kind, nodes, partition]) => {
+])('the recommended step in an outage is "%s"', (...[nextStep, kind, nodes, partition]) => {
   const { wayOut, health } = viewOf(nodes, {}, partition);
   expect([health.level, wayOut?.nextStep, wayOut?.remedies?.[0]?.kind]).toEqual(['bad', nextStep, kind]);
 });
@@ -57,7 +57,7 @@ it.each([
   ['cpu', alone, /^Raise any CPU limit on node-2 .CPUQuota/],
   ['memory', frozen, /^Raise any memory limit on node-2.*MemoryMax/],
   ['memory', lost, /^node-2 was short of memory when host-2 last reported.*SSH/],
-] as const)('advises raising the %s limit of a starved node, and no restart', (shortage, state, nextStep) => {
+] as const)('the advice for a starved node is to raise its %s limit, not to restart', (shortage, state, nextStep) => {
   const [diagnosis] = viewOf([{}, { ...state, service: { shortage } }, {}]).diagnoses ?? [];
   expect(diagnosis?.nextStep).toMatch(nextStep);
   expect(diagnosis?.remedies?.map(({ kind }) => kind)).toEqual(['showHost']);
@@ -94,13 +94,13 @@ it.each<[string, Change]>([
   expect(wayOut?.nextStep).toContain('CPUQuota');
 });
 
-it('does not restart starved nodes to regain the quorum', () => {
+it('the advice for regaining the quorum is to raise the limits of starved nodes, not to restart them', () => {
   const starved: Change = { ...frozen, service: { shortage: 'cpu' } };
   const { wayOut } = viewOf([alone, starved, { ...starved, answeredPid: 103 }]);
   expect(wayOut?.nextStep).toMatch(/^Raise any CPU limit on node-2 and node-3/);
 });
 
-it('blames a slow console on itself, also for its probes', () => {
+it('a slow console blames itself, not the cluster, for missing samples and unanswered probes', () => {
   const blind = viewOf([lost, frozen, lost], { isConsoleSlow: true });
   expect([blind.health.headline, blind.diagnoses]).toEqual(['The state is unknown: this console is too slow.', []]);
   const consoleProbes = [{ memberSlot: 1, state: 'unanswered' } as const];
@@ -110,11 +110,11 @@ it('blames a slow console on itself, also for its probes', () => {
   ]);
 });
 
-describe("Synod's own work", () => {
+describe('in the status, a change by Synod', () => {
   const { cluster } = observedExample({ voters: 3 });
   const kindsOf = ({ wayOut }: ReturnType<typeof viewOf>) => wayOut?.remedies?.map(({ kind }) => kind);
 
-  it('names the person who makes it', () => {
+  it('is shown with the person who runs it', () => {
     const { health } = viewOf([{}, {}, {}], { runningChange: 'Restart orders', runningChangeBy: 'olga' });
     expect(health.headline).toContain('“Restart orders” by olga is running');
   });
@@ -136,14 +136,14 @@ describe("Synod's own work", () => {
     expect(kindsOf(left)).toEqual(['addNode', 'removeNode', 'abandonChange']);
   });
 
-  it('comes first if it is a running recovery that has not committed', () => {
+  it('is the recommended step to wait for if it is a running recovery that has not committed', () => {
     const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
     const order = { command: { kind: 'recover' as const, without: [] }, generation, fenced: [] };
     const running = { cluster: { ...cluster, generation, order }, runningChange: 'Recover orders' };
     expect(viewOf([stopped, stopped, lost], running).wayOut?.nextStep).toMatch(/^Wait until “Recover orders”/);
   });
 
-  it('comes first if it is an interrupted recovery', () => {
+  it('is the recommended step if it is an interrupted recovery', () => {
     const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
     const order = { command: { kind: 'recover' as const, without: [] }, generation, fenced: [] };
     const view = viewOf([stopped, stopped, lost], { cluster: { ...cluster, order } });
@@ -151,20 +151,20 @@ describe("Synod's own work", () => {
     expect(kindsOf(view)).toEqual(['continueChange', 'abandonChange']);
   });
 
-  it('comes before starting the node that it was adding', () => {
+  it('is recommended before starting the node that it was adding', () => {
     const voter: Change = { sample: { configuration: { configId: 2, voters: [1, 2, 3], learners: [4] } } };
     const view = viewOf([voter, voter, voter, stopped]);
     expect([view.diagnoses?.[0]?.kind, view.wayOut?.isOfChange]).toEqual(['stopped', true]);
   });
 
-  it('is named while settings wait, without changing the exit code', () => {
+  it('is named while new settings are not applied, without changing the exit code', () => {
     const view = viewOf([{}], { cluster: { ...cluster, lastApplied: { ...cluster, settings: {} } } });
     expect(view.health).toMatchObject({ level: 'ok', headline: 'Ready for writes; new settings are not applied.' });
     expect(kindsOf(view)).toEqual(['applyPlan', 'abandonChange']);
   });
 });
 
-it('puts disks that hang together before the problem of a single node', () => {
+it('the status ranks disks that hang together above the problem of a single node', () => {
   const { health, wayOut } = viewOf([{ isDiskHanging: true }, frozen, { isDiskHanging: true }]);
   expect(health.headline).toContain('node-1 and node-3 have a hanging disk');
   expect(wayOut?.nextStep).toContain('have in common');

@@ -50,11 +50,11 @@ it("nodes whose certificates have different additional names are named, but a no
   expect(causesWith((ofOtherNode) => [ofOtherNode])).toEqual([]);
 });
 
-it('a node that does not report its settings differs from no other', () => {
+it('a node that does not report its settings is not diagnosed as having different ones', () => {
   expect(diagnosesOf(statusWith(large, null, large))).toEqual([]);
 });
 
-it('settings that differ during a running change are no finding', () => {
+it('settings that differ during a running change are not diagnosed', () => {
   expect(diagnosesOf({ ...statusWith(large, {}, {}), runningChange: 'Apply to orders' })).toEqual([]);
 });
 
@@ -64,7 +64,7 @@ it.each([
   ['incomplete', null, undefined],
   ['incomplete', large, large.maxRequestBytes],
 ] as const)(
-  'one node of a cluster that is %s and whose leader has %j gets the limit %s',
+  "a single node's settings, in a %s cluster whose leader has %j, have the request limit %s",
   (lifecycle, ofLeader, limit) => {
     const status = statusWith(ofLeader, {}, {});
     const stored = storedClusterSchema.parse({ ...status.cluster, runtimeVersion: '24', releaseVersion: 'now' });

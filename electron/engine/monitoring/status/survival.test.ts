@@ -37,17 +37,17 @@ it.for<[string, Partial<Example>, string | undefined]>([
     'It is unknown whether the loss of rack a stops writes: host-3 is not reporting.',
   ],
   ['a b c', { change: { 2: down, 3: down } }, undefined],
-])('racks "%s" with %j', ([values, example, text]) => {
+])('the status predicts the effect of losing a rack, for the racks "%s" with %j', ([values, example, text]) => {
   expect(clusterView(labelled(racks(values), example)).survival?.[0]?.text).toBe(text);
 });
 
-it('leaves the health as it is', () => {
+it('a placement that cannot survive the loss of a rack does not change the health', () => {
   expect(clusterView(labelled(racks('a a a'), {}, 'nowhere')).health).toEqual(
     clusterView(labelled(racks('- - -'))).health,
   );
 });
 
-it('warns of an action that makes a rack indispensable', () => {
+it('the preview of an action warns if the loss of one rack would stop writes afterwards', () => {
   const observed = labelled(racks('a a b b c'));
   const { warnings } = actionConsequenceOf(observed, {
     kind: 'nodeStop',
@@ -57,7 +57,7 @@ it('warns of an action that makes a rack indispensable', () => {
   expect(warnings).toContain('Afterwards the loss of rack a stops writes.');
 });
 
-it('says what a change of members leaves', () => {
+it('the preview of a node replacement warns if the loss of one rack would stop writes afterwards', () => {
   const status = clusterStatusOf(labelled(racks('a b c')));
   const at = { clusterId: 'c-00000001', dataFolder: null };
   const replacedIn = (rack: string) =>
@@ -74,7 +74,7 @@ it('says what a change of members leaves', () => {
   expect(replacedIn('c').survival).toMatchObject([{ stopsWrites: [], unknown: [] }]);
 });
 
-it('says why the leader is outside its site', () => {
+it('the status says why the leader is outside its preferred site', () => {
   const reported = (isInSite: boolean) =>
     ({ sample: { leaderSite: { site: 'a', isInSite, obstacle: { kind: 'chosen' } } } }) as const;
   const change = { 1: reported(false), 2: reported(false), 3: reported(true) };

@@ -29,7 +29,7 @@ describe('an unfinished restore', () => {
     ['committed', { order, ...begun(true) }, null],
     ['abandoning', { order: { ...order, abandon: 'abandoning' } }, ['abandonChange']],
     [undefined, { order: { ...order, abandon: 'abandoned' } }, null],
-  ] as const)('in the state %s, is in the way of every change or of none', (state, cluster, remedies) => {
+  ] as const)('in the state %s blocks other changes, or none, as expected', (state, cluster, remedies) => {
     const status = statusOf(cluster);
     expect(unfinishedAttempt(status.cluster)?.state).toBe(state);
     expect(hintsOf(blockingChangeAdvice(status))).toEqual(remedies);
@@ -51,7 +51,7 @@ describe('an unfinished restore', () => {
     expect(remediesOf([blockingChangeAdvice(statusOf({ order }))]).remedies?.[0]?.command).toEqual(command);
   });
 
-  it('that is seen to serve is in the way without the advice to abandon it', () => {
+  it('whose nodes are seen to serve blocks other changes, without the advice to abandon it', () => {
     const whole = statusOf({});
     const { cluster } = statusOf({ order, ...begun(false) });
     const members = whole.members.map((one) => ({
@@ -68,12 +68,12 @@ describe('an unfinished destruction', () => {
     ['has noted that it deleted nothing', { beforeDestroy: 'provisioned' }, gone, ['destroyCluster', 'abandonChange']],
     ['left no note, and all nodes work', {}, {}, ['destroyCluster', 'abandonChange']],
     ['may have deleted a node', {}, gone, ['destroyCluster']],
-  ] as const)('that %s is in the way of an apply', (_, cluster, change, remedies) => {
+  ] as const)('that %s blocks an apply, with the right remedies', (_, cluster, change, remedies) => {
     expect(hintsOf(blockingChangeAdvice(statusOf({ ...cluster, lifecycle: 'destroying' }, change)))).toEqual(remedies);
   });
 });
 
-describe('the generation that supersedes', () => {
+describe('the committed generation', () => {
   const cluster = { beginnings: [{ generation: 2, hasServed: false, seed: { slot: 40 } }] };
   it.each([
     ['no node is heard', [], 1],
@@ -81,12 +81,12 @@ describe('the generation that supersedes', () => {
     ['its node has served', [{ generation: 2, hasServed: true }], 2],
     ["another console's generation has not served", [{ generation: 3, hasServed: false }], 1],
     ["another console's generation is only reported", [{ generation: 3, hasServed: true }], 1],
-  ])('when %s', (_, samples, served) => {
+  ])('advances only to a recorded generation that has served: %s', (_, samples, served) => {
     expect(committedGenerationOf(cluster, samples)).toBe(served);
   });
 });
 
-it('is not healthy while a former member may serve out of reach', () => {
+it('the health is a warning until a former member is known to have stood down', () => {
   const example = observedExample({ voters: 3 });
   const levelWith = (hasStoodDown: boolean) => {
     const leaving = example.members.slice(0, 1).map((member) => ({ ...member, former: { hasStoodDown } }));

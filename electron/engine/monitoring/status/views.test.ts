@@ -6,8 +6,8 @@ import { clusterView, hostView } from './views.ts';
 
 const minority = { sample: { quorumConnected: false, role: 'leader', believedLeader: 3, leaderBallot: 3075 } } as const;
 
-describe('cluster view', () => {
-  it('is a view of the contract, with the majority’s leader', () => {
+describe('the cluster view', () => {
+  it("matches the contract's schema, and shows the leader that the majority follows", () => {
     const view = clusterViewSchema.parse(clusterView(observedExample({ voters: 3, leader: 2 })));
     expect(view.leader).toEqual({
       memberSlot: 2,
@@ -43,7 +43,7 @@ describe('cluster view', () => {
     expect(view.writesPerSecond).toBe(200);
   });
 
-  it('believes in the highest ballot, in nobody where nobody hears a leader, and knows no margin when most are silent', () => {
+  it("picks the highest ballot's leader or none, and has unknown fault tolerance if most nodes are silent", () => {
     const other = { sample: { believedLeader: 2, leaderBallot: 8194 } };
     const none = { sample: { believedLeader: 0, leaderBallot: 0 } };
     const split = clusterView(observedExample({ voters: 3, change: { 2: other, 3: none } }));
@@ -63,7 +63,7 @@ describe('cluster view', () => {
     expect(leads({ 2: after, 3: after })).toEqual([2, 'warn']);
   });
 
-  it('compares a follower by what it told the leader, not by samples of two moments', () => {
+  it("measures a follower's lag by what it told the leader, not by samples from two moments", () => {
     const late = { sample: { decidedUpTo: 900 } };
     expect(clusterView(observedExample({ voters: 3, change: { 2: late } })).nodes[1]?.behindSlots).toBe(0);
     const cut = { sample: { decidedUpTo: 900, quorumConnected: false } };
@@ -74,7 +74,7 @@ describe('cluster view', () => {
     expect(view.nodes[1]?.behindSlots).toBe(100);
   });
 
-  it('does not take the leader for the head while others know more', () => {
+  it('measures lag from the most advanced node, even if that is not the leader', () => {
     const peers = [2, 3].map((memberSlot) => ({
       memberSlot,
       connected: true,
@@ -88,8 +88,8 @@ describe('cluster view', () => {
   });
 });
 
-describe('host view', () => {
-  it('sets a sample apart that is too old, and calls a silent host unknown since it was heard last', () => {
+describe('the host view', () => {
+  it('shows an old sample as last known, and a silent host as unknown since it was last heard', () => {
     const host = {
       hostId: 'h-00000001',
       name: 'alpha',
@@ -141,7 +141,7 @@ describe('host view', () => {
   });
 });
 
-describe('heardBy', () => {
+describe("a node's log position in the cluster view", () => {
   /** node-1 leads at slot 1000, and 150 slots are on their way. */
   function second(own: number, reported: number, heardMsAgo = 20) {
     const peers = [
@@ -152,17 +152,17 @@ describe('heardBy', () => {
     return { ...follower?.position, leaderLag: leader?.position?.lagSlots, hears: leader?.hears };
   }
 
-  it('puts no follower ahead of its leader for a later sample, heard or not', () => {
+  it("is never ahead of the leader's merely because the follower was sampled later", () => {
     expect(second(1300, 995)).toEqual({ slot: 1000, lagSlots: 0, leaderLag: 0, hears: [2] });
     expect(second(1300, 995, 9000)).toEqual({ slot: 1000, lagSlots: 0, leaderLag: 0, hears: [] });
   });
 
-  it('tells an earlier sample from a lag', () => {
+  it('shows no lag for a sample that is merely earlier, but does for a real lag', () => {
     expect(second(700, 850)).toMatchObject({ slot: 850, lagSlots: 0 });
     expect(second(700, 849)).toMatchObject({ slot: 849, lagSlots: 151 });
   });
 
-  it('shows a new leader that still catches up', () => {
+  it('shows the lag of a new leader that is still catching up', () => {
     expect(second(2000, 2000)).toMatchObject({ slot: 2000, leaderLag: 1000 });
   });
 });

@@ -8,7 +8,7 @@ import { metricFrameOf } from './figures.ts';
 const electing = { sample: { believedLeader: 0 } };
 const cutOff = { sample: { believedLeader: 0, quorumConnected: false } };
 
-test('records no leader that only a minority still names', () => {
+test('the metrics record no leader if only a minority still follows it', () => {
   const leaderOf = (change: NonNullable<Parameters<typeof observedExample>[0]>['change'] & {}) => {
     const observedClusters = [observedExample({ voters: 3, change })];
     const frame = metricFrameOf(NOW, { observedClusters, hosts: new Map(), besides: () => ({}) }, new Set());
@@ -21,7 +21,7 @@ test.each([
   ['are sampled on both sides of a new ballot', { 1: { sample: { leaderBallot: ballotOf(8, 1) } } }, 'served'],
   ['are sampled during an election', { 1: electing, 2: electing }, 'served'],
   ['are cut off', { 1: cutOff, 2: cutOff }, 'stopped'],
-])('the availability in the first and the next second in which two voters %s', (_, changed, first) => {
+])('availability is recorded as stopped by the second sample in which two voters %s', (_, changed, first) => {
   const led = new Set<string>();
   const states = [{}, changed, changed].map((change) => {
     const observedClusters = [observedExample({ voters: 2, change })];

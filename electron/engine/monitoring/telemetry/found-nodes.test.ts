@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { ObservationStore } from './observations.ts';
 
-it('believes that a host has no nodes only after some samples, and while they are recent', () => {
+it('a host counts as having no nodes only after several samples, and while they are recent', () => {
   const observations = new ObservationStore();
   const nodes: ReceivedSample['sample']['nodes'] = [];
   const foundAt = (atUnixMs: number) => {

@@ -20,8 +20,8 @@ const record = (history: MetricHistory, second: number, ageMs: number) => {
   });
 };
 
-describe('history', () => {
-  it('writes what is young and leaves a gap for what is not', () => {
+describe('the metric history', () => {
+  it('records fresh samples, and leaves a gap for stale ones', () => {
     const history = new MetricHistory();
     record(history, 0, 200);
     record(history, 1, 2500);
@@ -63,14 +63,14 @@ describe('history', () => {
     expect((await reader.next()).done).toBe(true);
   });
 
-  it('gives at most 600 rows of an hour', async () => {
+  it('gives at most 600 rows for an hour', async () => {
     const history = new MetricHistory();
     for (let second = 0; second < 1000; second++) record(history, second, 200);
     const reader = liveSeries({ history, keys: [`${cluster}/leader`], windowMs: 3_600_000 });
     expect(((await reader.next()).value as SeriesBatch).atUnixMs).toHaveLength(600);
   });
 
-  it('says why what was before this engine began is missing', async () => {
+  it("tells a reader why the history from before the engine's start cannot be read", async () => {
     const seconds = () => Promise.reject(new Error('disk I/O error'));
     const history = new MetricHistory({ put: () => {}, seconds } as unknown as HistoryStore);
     record(history, 0, 200);
@@ -82,7 +82,7 @@ describe('history', () => {
   });
 });
 
-it('puts a late sample at its own second', () => {
+it('the metric history stores a late sample at its own second', () => {
   const history = new MetricHistory();
   for (const second of [0, 1, 2, 3]) record(history, second, 9000);
   const observation = observedExample({ voters: 3 }).observations.get(nodeIdOf(2));
@@ -94,7 +94,7 @@ it('puts a late sample at its own second', () => {
   ]);
 });
 
-it("fills the unknown figures of a cluster's second, and keeps the known ones", async () => {
+it("filling the history from flight records adds a second's unknown metrics, and keeps the known ones", async () => {
   const history = new MetricHistory();
   const [seen, recorded] = [new MetricFrame(NOW), new MetricFrame(NOW)];
   seen.put(cluster, { leader: 1 });

@@ -15,7 +15,7 @@ const event = (kind: NodeEvent['kind'], atUnixMs: number, ballot: number | null 
 });
 
 describe('leader changes', () => {
-  it('are told once, dated by the leader, with the gap since it was killed', () => {
+  it('are reported once, dated by the new leader, with the gap since the old one was killed', () => {
     let now = 10_000;
     const changes = new LeaderChanges(() => now);
     changes.take(cluster, 1, event('becameLeader', 5000, ballotOf(1, 1)));
@@ -38,7 +38,7 @@ describe('leader changes', () => {
     });
   });
 
-  it('take the old leader’s own word when it stepped down', () => {
+  it('measure the gap from when the old leader says that it stepped down', () => {
     const changes = new LeaderChanges(() => 0);
     changes.take(cluster, 1, event('becameLeader', 5000, ballotOf(1, 1)));
     changes.take(cluster, 3, event('becameLeader', 8020, ballotOf(2, 3)));
@@ -57,7 +57,7 @@ describe('leader changes', () => {
     expect(changes.firstAfter(cluster, 48_327)?.gapMs).toBe(173);
   });
 
-  it('tell one ballot of a leader from its next, as at each change of members', () => {
+  it('measure each gap separately if one leader takes new ballots, as in membership changes', () => {
     const changes = new LeaderChanges(() => 0);
     changes.take(cluster, 1, event('becameLeader', 5000, ballotOf(1, 1)));
     changes.take(cluster, 1, event('steppedDown', 8000, ballotOf(1, 1)));
@@ -68,7 +68,7 @@ describe('leader changes', () => {
     expect(changes.firstAfter(cluster, 9000)?.gapMs).toBe(70);
   });
 
-  it('do not take the end of another node for the gap', () => {
+  it('do not measure the gap from the exit of a node that was not the leader', () => {
     const changes = new LeaderChanges(() => 0);
     changes.take(cluster, 1, event('becameLeader', 5000, ballotOf(1, 1)));
     changes.markEnded(cluster, 2, 7000);

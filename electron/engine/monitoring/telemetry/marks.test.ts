@@ -30,7 +30,7 @@ function started(slot: number, ms: number, { uptimeSeconds = 1e6, ...more }: Rec
   return { hostId: `h-0000000${slot}`, atUnixMs: NOW + ms, sample } as ReceivedSample;
 }
 
-it('marks an upgrade once, a reboot and new data, also if no console watched; a mere restart not', () => {
+it('chart marks show an upgrade once, a reboot and a restore, also across engine restarts, but no node restart', () => {
   const open = engines();
   for (const sample of [
     ...[1, 2, 3].map((slot) => started(slot, 0)),
@@ -48,7 +48,7 @@ it('marks an upgrade once, a reboot and new data, also if no console watched; a 
   ]);
 });
 
-it('marks an operation on a host for its cluster, and not for ever if its engine died', async () => {
+it("an operation on a host is marked on its cluster's charts, and the mark ends if the engine dies", async () => {
   const open = engines();
   const marks = open();
   const { promise, reject } = Promise.withResolvers<never>();

@@ -55,22 +55,22 @@ function replaced(save = saveMemberships) {
 it.each([
   ['saved', saveMemberships],
   ['found in the timeline of an earlier release', () => {}],
-])('knows the members of each time, %s', (_, save) => {
+])('the members at each time are known if they were %s', (_, save) => {
   expect([50, 150, 250].map(replaced(save).namesAt)).toEqual([['node-1'], ['node-1', 'node-2'], ['node-2']]);
 });
 
-it('names a former node and its removed host in the catalogue', async () => {
+it('the history catalogue names a former node and its removed host', async () => {
   const { subjects } = await historyCatalogue(replaced().parts);
   expect(subjects.map(({ name }) => name)).toEqual(['c', 'db1', 'db2', 'node-1', 'node-2']);
 });
 
-it('dates a node back to the first sample of its flight record', () => {
+it("a node's join time is moved back to the first sample of its flight record", () => {
   const { parts, namesAt } = replaced();
   correctJoinTimes(parts, clusterId, [{ ...node(2), events: [], samples: [{ atUnixMs: 40 }] }]);
   expect([30, 50].map(namesAt)).toEqual([['node-1'], ['node-1', 'node-2']]);
 });
 
-it('explains a period with its members, not with their successors', () => {
+it('a period is explained with the nodes that were members then, not with their successors', () => {
   const record = { ...node(2), samples: [], events: [], readAtUnixMs: 0, lastRun: null, problem: null };
   const { parts } = replaced();
   expect(flightRecordsOfPeriod(parts, { clusterId, fromUnixMs: 10, toUnixMs: 50 }, [record])).toMatchObject([
@@ -79,7 +79,7 @@ it('explains a period with its members, not with their successors', () => {
   expect(flightRecordsOfPeriod(parts, { clusterId, fromUnixMs: 300, toUnixMs: 400 }, [record])).toEqual([record]);
 });
 
-it('explains a period that contains a replacement with both nodes, and says when each was a member', () => {
+it('a period that contains a replacement is explained with both nodes, and when each was a member', () => {
   const samples = [{ atUnixMs: 110 }] as NodeRecording['samples'];
   const record = { ...node(2), samples, events: [], readAtUnixMs: 0, lastRun: null, problem: null };
   expect(flightRecordsOfPeriod(replaced().parts, { clusterId, fromUnixMs: 50, toUnixMs: 250 }, [record])).toMatchObject(

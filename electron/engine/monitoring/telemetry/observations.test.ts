@@ -23,7 +23,7 @@ function take(observations: ObservationStore, atUnixMs: number, node: NodeSample
   observations.take({ hostId: 'h', sample: whole, atUnixMs, clockOffsetMs: 0 });
 }
 
-it('ends a wait by a glance, and keeps the percentiles of the last sample', async () => {
+it('a brief node sample ends a wait, and keeps the percentiles of the last full sample', async () => {
   let ended = AbortSignal.abort();
   const observations = new ObservationStore((_, signal) => (ended = signal));
   take(observations, 1000, sample);
@@ -36,7 +36,7 @@ it('ends a wait by a glance, and keeps the percentiles of the last sample', asyn
   expect(ended.aborted).toBe(true);
 });
 
-it('never goes back to something older, and takes no glance of another process', () => {
+it('observations ignore older samples, and brief samples from another process', () => {
   const observations = new ObservationStore();
   const decided = () => observations.node(sample.nodeId)?.sample?.decidedUpTo;
   take(observations, 1000, sample);

@@ -45,7 +45,7 @@ describe('the timeline', () => {
       .map((one) => `${one.subject} ${one.text}`)
       .reverse();
 
-  it('tells a change of leader once, however many nodes report it', () => {
+  it('records a change of leader once, however many nodes report it', () => {
     const ballot = ballotOf(3, 2);
     from(1, [event('leaderChanged', { ballot, memberSlot: 2 })]);
     from(2, [event('becameLeader', { ballot, memberSlot: 2 })]);
@@ -56,7 +56,7 @@ describe('the timeline', () => {
     expect(reported()).toEqual(['node-2 is the leader from this time']);
   });
 
-  it('tells the loss of a peer once, and its return only then', () => {
+  it('records the loss of a peer once, and its return only after a loss', () => {
     from(1, [event('peerUp', { memberSlot: 3 }), event('peerDown', { memberSlot: 3 })]);
     from(2, [event('peerDown', { memberSlot: 3 })]);
     from(1, [event('peerUp', { memberSlot: 3 })]);
@@ -79,7 +79,7 @@ describe('the timeline', () => {
     ...change,
   });
 
-  it('tells what an operation came to in one sentence, and no loss that it explains', () => {
+  it("records an operation's outcome in one sentence, and no lost connection that it explains", () => {
     const begun = operation({});
     timeline.takeOperation(begun);
     timeline.takeOperation(begun);
@@ -105,7 +105,7 @@ describe('the timeline', () => {
       ['Drill chain ended. Passed: 9 writes.'],
     ],
     ['told by the ledger', { kind: 'faultInject', state: 'succeeded', outcome: 'Cut 4 links on 3 nodes' }, []],
-  ])('tells an end: %s', (_, change, sentences) => {
+  ])('records the end of an operation as expected: %s', (_, change, sentences) => {
     timeline.takeOperation(operation({ endedAtUnixMs: now, ...change }));
     expect(reported()).toEqual(sentences);
   });
@@ -119,7 +119,7 @@ describe('the timeline', () => {
     expect(newestFirst.map(({ level }) => level)).toEqual(['info', 'bad']);
   });
 
-  it('takes an event that is repeated only once, over a restart of the engine too', () => {
+  it('records a repeated event only once, also across a restart of the engine', () => {
     const started = event('started');
     from(1, [started]);
     from(1, [started]);
@@ -128,7 +128,7 @@ describe('the timeline', () => {
     expect(reported()).toEqual(['node-1 started', 'node-1 text of alarm']);
   });
 
-  it('tells after a restart of the engine what a node that was cut off had to say of the time before', () => {
+  it("records a cut-off node's earlier events even if they arrive after a restart of the engine", () => {
     const early = event('alarm', { text: 'was hot' });
     now += 5000;
     from(1, [event('started')]);
@@ -137,7 +137,7 @@ describe('the timeline', () => {
     expect(reported()).toEqual(['node-1 started', 'node-2 was hot']);
   });
 
-  it('tells a leader once over a restart of the engine, and one before it that is heard of late', () => {
+  it('records each leader once across a restart of the engine, including an earlier one reported late', () => {
     const led = (slot: number, round: number) => event('becameLeader', { ballot: ballotOf(round, slot) });
     const settle = () => {
       now += 2000;
@@ -155,7 +155,7 @@ describe('the timeline', () => {
     expect(reported()).toEqual(['node-2 is the leader from this time', 'node-1 is the leader from this time']);
   });
 
-  it('tells that a host is lost and heard again, not each attempt', () => {
+  it('records that a host was lost and is back, but not each failed attempt', () => {
     const ready = {
       kind: 'ready',
       hello: { kind: 'hello', protocolVersion: 1, version: '', hostname: '', pid: 1 },

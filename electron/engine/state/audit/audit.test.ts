@@ -32,7 +32,7 @@ const failover = { kind: 'failover', title: 'Make node-2 the leader' } as const;
 
 const as = <T>(name: string, work: () => T) => asPerson({ name, role: 'operator' }, work);
 
-describe('the audit', () => {
+describe('the audit log', () => {
   it('keeps the author of an operation after their call has ended', async () => {
     const left = Promise.withResolvers<void>();
     const { operationId } = await as('ann', () =>
@@ -66,7 +66,7 @@ describe('the audit', () => {
     expect(found({ fromUnixMs: startUnixMs + 150, toUnixMs: startUnixMs + 350 })).toEqual(['anne']);
   });
 
-  it('has an operation with its reason and steps, without anybody telling it', async () => {
+  it('automatically records an operation with its reason and steps', async () => {
     const { operationId } = operations.begin(failover, async (run) => {
       await run.step({ hostId: 'h-ab12cd34', host: 'db2', step: 'Hand over' }, async () => {
         now += 40;
@@ -135,7 +135,7 @@ describe('the audit', () => {
     ]);
   });
 
-  it('has what is done at once, and what of it failed', async () => {
+  it('records immediate actions, both successful and failed', async () => {
     const act = { kind: 'hostKeyTrust', title: 'Trust the host key of db1', host: 'db1' };
     await audit.act(
       act,
@@ -152,7 +152,7 @@ describe('the audit', () => {
     );
   });
 
-  it('records a failure that the work returns', async () => {
+  it('records a failure that an action returns instead of throwing', async () => {
     const { failure } = new FailureError({
       kind: 'refused',
       message: 'Connection refused.',

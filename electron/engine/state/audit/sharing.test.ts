@@ -60,15 +60,15 @@ const tell = async (one: Operation) => (one.endedAtUnixMs === null ? onChange(on
 const stopped = () => [...audit.logs.stops(clusterId).keys()];
 const entries = () => audit.logs.entries(clusterId).map(({ entry }) => entry);
 
-describe('a stop', () => {
-  it('counts once it was asked for, also if its answer is lost', async () => {
+describe('a deliberate node stop in the shared audit log', () => {
+  it('counts once its step has started, even if the answer is lost', async () => {
     await tell(operation('nodeStop', 10, { state: 'failed', steps: [row({ startedAtUnixMs: null })] }));
     expect(stopped()).toEqual([]);
     await tell(operation('nodeStop', 10, { state: 'running', steps: [row({ state: 'running' })] }));
     expect(stopped()).toEqual([a]);
   });
 
-  it('is on the hosts before it is made, and is withdrawn if the nodes refuse it', async () => {
+  it('is sent to the hosts before it runs, and is withdrawn if the nodes refuse it', async () => {
     const stop = operation('nodeStop', 10, { state: 'running' });
     await tell(stop);
     await audit.announce(stop.operationId);
@@ -92,13 +92,13 @@ describe('a stop', () => {
     ['a start of another node', operation('nodeStart', 20, { nodeId: b }), [a]],
     ['a start on another host', apply({ hostId: 'h-00000002' }), [a]],
     ['a start in another cluster on its host', apply({}, { clusterId: 'c-00000002' }), [a]],
-  ])('after %s', async (_, later, left) => {
+  ])('is cleared only by a later start of that node: %s', async (_, later, left) => {
     await tell(operation('nodeStop', 10));
     await tell(later);
     expect(stopped()).toEqual(left);
   });
 
-  it('of a console whose clock is ahead is ended by a start here', async () => {
+  it('is cleared by a start at this console, even if the stopping console had a clock that is ahead', async () => {
     await tell(operation('nodeStop', 3_600_000));
     const found = entries().map((entry) => ({ entry, sealed: { line: '{}', signature: 'signed' } as const }));
     store = storeWithCluster(() => nowUnixMs);
@@ -109,7 +109,7 @@ describe('a stop', () => {
     expect(stopped()).toEqual([]);
   });
 
-  it('of an earlier release is taken over, also if its operation is gone', async () => {
+  it('is imported from an earlier release, even if its operation is gone', async () => {
     const kept = [operation('nodeStop', 10), operation('nodeStop', 20, { nodeId: b }), operation('nodeStart', 30)];
     const old = operation('nodeStop', 5, { nodeId: nodeIdOf(3) });
     for (const one of [old, ...kept]) {
@@ -126,25 +126,25 @@ describe('a stop', () => {
   });
 });
 
-it('sends nothing for a refused change or an apply that had nothing to do', async () => {
+it('the audit log sends nothing to the hosts for a refused change, or an apply that had nothing to do', async () => {
   for (const one of [operation('nodeStop', 0, { state: 'failed' }), apply({})]) await tell(one);
   expect([entries().length, sent]).toEqual([2, 0]);
 });
 
-it('sends a backup and an export at once, although they change nothing', async () => {
+it('the audit log sends a backup and a key export to the hosts at once, although they change nothing', async () => {
   await tell(operation('clusterBackup', 0));
   await audit.act({ kind: 'keysExport', title: 'Export the CA key', cluster: 'orders' }, () => {});
   expect(sent).toBe(2);
 });
 
-it('does not make an emergency wait for the hosts', async () => {
+it('an emergency operation does not wait for its audit entry to be sent to the hosts', async () => {
   const heal = operation('faultHeal', 0, { state: 'running' });
   await tell(heal);
   await audit.announce(heal.operationId, 'emergency');
   expect(sent).toBe(0);
 });
 
-it('counts an operation as running only while its console says so', async () => {
+it('an operation in the shared audit log counts as running only while its console keeps it alive', async () => {
   const restart = operation('clusterRestart', 0, { state: 'running' });
   const end = () => audit.logs.operations(clusterId).map((one) => operationEndTime(one, nowUnixMs));
   await tell(restart);
@@ -157,12 +157,12 @@ it('counts an operation as running only while its console says so', async () => 
   expect(end()).toEqual([NOW + 2 * OPERATION_LIVENESS_TIMEOUT_MS - 1]);
 });
 
-it("keeps a drill's failover, whatever its step is called", async () => {
+it("the shared audit log records a drill's failover, whatever its step is called", async () => {
   await tell(operation('drillRun', 0, { steps: [row({ step: 'in any words', verb: 'failover' })] }));
   expect(audit.logs.operations(clusterId)).toMatchObject([{ moves: [{ verb: 'failover' }] }]);
 });
 
-it('takes over the operations of an earlier release, whose steps have no verb', () => {
+it('the shared audit log imports the operations of an earlier release, whose steps have no verb', () => {
   const unnamed = (step: string) => ({ steps: [row({ step, verb: undefined })] });
   const stored = [operation('drillRun', 0, unnamed('2. failover follower')), apply({}, unnamed('Restart node'))];
   store = storeWithCluster(() => nowUnixMs);
@@ -177,7 +177,7 @@ it('takes over the operations of an earlier release, whose steps have no verb', 
   expect(entries().flatMap((entry) => entry.operation?.nodes ?? [])).toMatchObject([{ nodeId: a, isStopped: false }]);
 });
 
-it("shares neither a value's digest, nor commands, nor what looks like a secret", async () => {
+it('a shared audit entry has no value digest, no commands and nothing that looks like a secret', async () => {
   const about = { operationId: newId('a'), kind: 'keyPut', title: 'Write k', cluster: 'orders', plan: null };
   await audit.of({ ...about, why: `token=hunter2 ${'x'.repeat(5000)}` }, async (log) => {
     await log.record('host-1', 'mysql -phunter2', async () => {});

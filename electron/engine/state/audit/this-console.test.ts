@@ -27,7 +27,7 @@ function of<T>(name: string, ask: (store: FleetStore) => T): T {
   }
 }
 
-it('holds its locks on when the computer is renamed, also after a restart', () => {
+it('a console keeps its lock holder ID when the computer is renamed, also after a restart', () => {
   vi.mocked(hostname).mockReturnValue('laptop');
   const before = of('fleet.db', consoleLockHolderId);
   expect(before).toMatch(/^[A-Za-z0-9./-]+$/);
@@ -36,7 +36,7 @@ it('holds its locks on when the computer is renamed, also after a restart', () =
   expect(of('fleet.db', consoleLockHolderId)).toBe(before);
 });
 
-it('is another holder where its state was copied to', () => {
+it("a copy of a console's state has the same console ID, but a different lock holder ID", () => {
   const before = of('fleet.db', consoleLockHolderId);
   cpSync(join(dir, 'fleet.db'), join(dir, 'copy.db'));
   expect(of('copy.db', consoleIdOf)).toBe(of('fleet.db', consoleIdOf));

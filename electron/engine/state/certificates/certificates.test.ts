@@ -39,7 +39,7 @@ async function handshake(server: KeyPair, client: KeyPair, authority: KeyPair): 
 }
 
 describe('certificates of a cluster', () => {
-  it('are valid a day back, name the node, and verify with OpenSSL', async () => {
+  it('are backdated, name the node, and verify with OpenSSL', async () => {
     const authority = await createCertificateAuthority('c-aaaaaaaa', now);
     const ca = new X509Certificate(authority.certificate);
     expect(ca.ca).toBe(true);
@@ -57,7 +57,7 @@ describe('certificates of a cluster', () => {
     expect(api.checkHost('localhost')).toBe('localhost');
   });
 
-  it('let peers and the operator in, and nobody of another cluster', async () => {
+  it('admit peers and the operator in a TLS handshake, but no certificate of another cluster', async () => {
     const authority = await createCertificateAuthority('c-aaaaaaaa', now);
     const other = await createCertificateAuthority('c-bbbbbbbb', now);
     const server = await issueCertificate(authority, peerLeafRequest('n-aaaaaaaa', '127.0.0.1'), now);
@@ -77,7 +77,7 @@ it.for([
   ['db_1.example', 'db_1.example', true],
   ['db1.example', 'db1', false],
   ['db1.example', 'n-1', false],
-] as const)('a certificate for %s is issued for %s: %s', async ([address, asked, expected]) => {
+] as const)('a certificate issued for %s is valid for %s: %s', async ([address, asked, expected]) => {
   const { certificate } = await issueCertificate(
     await createCertificateAuthority('c-1', now),
     peerLeafRequest('n-1', address),

@@ -27,7 +27,7 @@ const member: StoredMember = {
   ...foundingMemberFields,
 };
 
-describe('the keys of a cluster', () => {
+describe('the TLS keys and certificates of a cluster', () => {
   let clustersDir = '';
   const now = Date.parse('2026-01-01T00:00:00Z');
   const open = (atUnixMs = now) => new ClusterTlsKeys({ clustersDir, clusterId, clock: () => atUnixMs });
@@ -44,7 +44,7 @@ describe('the keys of a cluster', () => {
   });
   afterEach(() => rmSync(clustersDir, { recursive: true }));
 
-  it('name where clients reach a node, where they did until it moved, and exactly the further names', async () => {
+  it("name a node's client address, its former address, and exactly the configured tls-san names", async () => {
     const withNames = (...tlsSans: string[]) => withStored({ settings: { tlsSans } });
     const namesIn = ({ client }: NodeTlsKeys) =>
       new X509Certificate(client.certificate).subjectAltName?.split(', DNS:localhost')[0];
@@ -61,7 +61,7 @@ describe('the keys of a cluster', () => {
       expect(await withNames(...other).known(moved)).toBeNull();
   });
 
-  it('keep their further names until an apply begins, although a plan sees that others are configured', async () => {
+  it('keep their tls-san names until an apply begins, although a plan sees the new ones', async () => {
     const settings = { tlsSans: ['old.example'] };
     const before = await withStored({ settings }).ofNode(member);
     const lastApplied = { heartbeatMs: 50, electionTimeoutMs: 300, settings };
@@ -96,7 +96,7 @@ describe('the keys of a cluster', () => {
     ['forgetOld', true, 'newAuthority'],
     ['settle', true, 'newAuthority'],
   ] as const)(
-    'have one authority after a replacement is given up in %s (issued: %s)',
+    'have a single CA after a replacement is abandoned in the phase %s (issued: %s)',
     async ([phase, isIssued, kept]) => {
       const keys = open(Date.now());
       await keys.ensure();
@@ -122,7 +122,7 @@ describe('the keys of a cluster', () => {
     },
   );
 
-  it('follow the phases of a new authority, so that neighbouring ones trust each other', async () => {
+  it('follow the phases of a CA replacement, so that nodes in adjacent phases trust each other', async () => {
     await open().ensure();
     const old = await open().ofNode(member);
     const { rotation } = open();
@@ -158,7 +158,7 @@ describe('the keys of a cluster', () => {
     expect(left.filter((name) => name !== 'replaced')).toHaveLength(8);
   });
 
-  it('are whole when the last phase is cut short after any file', async () => {
+  it('stay consistent if the last phase is interrupted after any file', async () => {
     await open().ensure();
     const { rotation } = open();
     let at = await open().beginRotation({ authority: 'new' });
@@ -177,7 +177,7 @@ describe('the keys of a cluster', () => {
     expect(await open().known(member)).toEqual(wanted);
   });
 
-  it('are renewed first, and get a new authority only if that is asked for or the old one has expired', async () => {
+  it('are renewed first, and get a new CA only on request or if the old one has expired', async () => {
     await open().ensure();
     await open().ofNode(member);
     const authority = true;
@@ -188,7 +188,7 @@ describe('the keys of a cluster', () => {
     expect([await roundAt(inYears(11)), await roundAt(inYears(20))]).toEqual(['continue', 'newAuthority']);
   });
 
-  it('keep the certificates of a lost authority until the end is asked for, or they expire', async () => {
+  it('stay signed by a CA whose key is lost until the replacement is finished, or they expire', async () => {
     await open().ensure();
     const old = await open().ofNode(member);
     rmSync(join(open().dir, 'ca.key'));
@@ -201,7 +201,7 @@ describe('the keys of a cluster', () => {
     expect([await roundAt(inYears(6)), await roundAt(inYears(11))]).toEqual(['renew', 'dropFormer']);
   });
 
-  it("count as lost once another console's authority is newer, even by a clock that is behind", async () => {
+  it('count as lost once another console has added a newer CA, even with a clock that is behind', async () => {
     await open().ensure();
     await open().ofNode(member);
     const newer = await createCertificateAuthority(clusterId, now - 3_600_000);
@@ -217,7 +217,7 @@ describe('the keys of a cluster', () => {
     expect((await open().ofNode(member)).authority).toContain(newer.certificate);
   });
 
-  it('are not handed to clients after a lost key before they are issued', async () => {
+  it('are not handed to clients after the CA key is lost, until they are reissued', async () => {
     await open().ensure();
     for (const name of ['ca.key', 'operator.pem', 'operator.key']) rmSync(join(open().dir, name));
     await expect(open().handOut('orders')).rejects.toMatchObject({ failure: { kind: 'noAuthorityKey' } });
@@ -227,7 +227,7 @@ describe('the keys of a cluster', () => {
     expect(textOf((await open().handOut('orders')).cert)).toContain('BEGIN CERTIFICATE');
   });
 
-  it('are still known beside a damaged file, which is named', async () => {
+  it('still report their state if a file is damaged, and name that file', async () => {
     await open().ensure();
     const { cert } = open().access();
     writeFileSync(cert, 'junk');
@@ -250,7 +250,7 @@ describe('the keys of a cluster', () => {
     expect(advised).toEqual(['rotateCertificates', 'finishAuthority', 'finishAuthority', 'finishAuthority']);
   });
 
-  it('are renewed during a pause in a way that does not end it', async () => {
+  it('are renewed by the old CA while a CA replacement is paused', async () => {
     await open().ensure();
     const [old, authority] = [await open().ofNode(member), textOf(open().access().ca)];
     await open().rotation.advance(await open().beginRotation({ authority: 'new' }));
@@ -263,7 +263,7 @@ describe('the keys of a cluster', () => {
     expect([peer.key === old.peer.key, isSignedBy(peer.certificate, authority)]).toEqual([false, true]);
   });
 
-  it("leave the clients' files alone until they are due, or a new authority is handed out", async () => {
+  it("leave the clients' files alone until they are due for renewal, or a new CA is handed out", async () => {
     await open().ensure();
     const { cert: ofUser } = await open(inYears(2)).issueFor('patroni');
     const { cert } = open().access();
@@ -276,7 +276,7 @@ describe('the keys of a cluster', () => {
     expect(new X509Certificate(textOf(ofUser)).subject).toBe('CN=patroni');
   });
 
-  it('forget the certificates of removed nodes, whose end would be reported for ever', async () => {
+  it('drop the certificates of removed nodes, whose expiry would be reported forever', async () => {
     await open().ensure();
     await open().ofNode({ ...member, nodeId: 'n-00000002' });
     const later = open(inYears(6));
@@ -287,7 +287,7 @@ describe('the keys of a cluster', () => {
     expect(new CertificateDates({ clustersDir }).expireAtUnixMs(clusterId)).toBeGreaterThan(inYears(9.9));
   });
 
-  it('are useless on a host whose clock is outside their time', async () => {
+  it('are reported as not yet valid or expired on a host whose clock is outside their validity', async () => {
     await open().ensure();
     const authority = textOf(open().access().ca);
     const seenAt = (hostUnixMs: number, nowUnixMs = now) => validityOnHostClock({ hostUnixMs, nowUnixMs, authority });
@@ -297,7 +297,7 @@ describe('the keys of a cluster', () => {
     expect(seenAt(inYears(10.1), inYears(9.9))).toBe('expired');
   });
 
-  it('tell when they are to be replaced, and that it was begun', async () => {
+  it('give a warning shortly before they expire, and while a rotation is unfinished', async () => {
     await open().ensure();
     const dates = new CertificateDates({ clustersDir });
     const warningsAt = (nowUnixMs: number) => certificateWarnings({ name: 'orders', clusterId }, { dates, nowUnixMs });

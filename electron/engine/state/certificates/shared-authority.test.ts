@@ -34,7 +34,7 @@ test("a client's certificate is listed for every cluster of its CA, also after i
   expect(await namesAt(standby)).toEqual(['app', 'operator']);
 });
 
-test("a standby takes its source's paused rotation, so that it can finish that after a promotion", async () => {
+test("a standby copies its source's paused CA replacement, so that it can finish it after a promotion", async () => {
   const { source, standby } = await pairOfFolders();
   const paused = await source.rotation.advance(await source.beginRotation({ authority: 'new' }));
   await source.rotation.share(paused);

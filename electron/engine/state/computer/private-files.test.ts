@@ -8,7 +8,7 @@ import { openStateFolder } from '../store/state-folder.ts';
 import { FleetStore } from '../store/store.ts';
 import { makePrivateFolder } from './private-files.ts';
 
-describe.skipIf(process.platform === 'win32')('private files', () => {
+describe.skipIf(process.platform === 'win32')('the state directory', () => {
   let dir: string;
   let umask: number;
   beforeEach(() => {
@@ -22,7 +22,7 @@ describe.skipIf(process.platform === 'win32')('private files', () => {
   const wide = (folder: string) =>
     readdirSync(folder).filter((name) => (statSync(join(folder, name)).mode & 0o077) !== 0);
 
-  it('whatever an engine keeps is for its user alone, whatever the umask', async () => {
+  it('has only files that are private to the user, whatever the umask', async () => {
     const folder = openStateFolder(join(dir, 'a', 'state'), 0);
     const store = new FleetStore({ path: folder.file('fleet.db'), clock: () => 0 });
     store.appendEvent({ clusterId: null, hostId: null, nodeId: null, subject: 's', level: 'action', text: 't' });
@@ -35,7 +35,7 @@ describe.skipIf(process.platform === 'win32')('private files', () => {
     folder.release();
   });
 
-  it('narrowing a file keeps the lock that this process holds on it', () => {
+  it('stays locked by this process when the mode of its lock file is tightened', () => {
     const folder = openStateFolder(join(dir, 'state'), 0);
     chmodSync(folder.file('engine.lock'), 0o644);
     expect(() => openStateFolder(folder.path, 0)).toThrow(/Another engine/);
@@ -45,7 +45,7 @@ describe.skipIf(process.platform === 'win32')('private files', () => {
     folder.release();
   });
 
-  it('what an earlier build left open is narrowed', () => {
+  it('is made private if an earlier build left it readable by others', () => {
     const path = join(dir, 'state');
     mkdirSync(path);
     chmodSync(path, 0o755);
@@ -56,7 +56,7 @@ describe.skipIf(process.platform === 'win32')('private files', () => {
     folder.release();
   });
 
-  it.skipIf(process.geteuid?.() !== 0)("root changes nothing in another user's state directory", () => {
+  it.skipIf(process.geteuid?.() !== 0)('is left unchanged by root if it belongs to another user', () => {
     const path = join(dir, 'state');
     mkdirSync(path, { mode: 0o755 });
     chownSync(path, 65_534, 65_534);
@@ -64,7 +64,7 @@ describe.skipIf(process.platform === 'win32')('private files', () => {
     expect([readdirSync(path), statSync(path).mode & 0o777]).toEqual([[], 0o755]);
   });
 
-  it.skipIf(process.platform !== 'linux')('a place where nothing can be made is a failure, and soon', () => {
+  it.skipIf(process.platform !== 'linux')('gives a clear error if it cannot be created', () => {
     expect(() => makePrivateFolder('/proc/nope/deeper')).toThrow(/ENOENT|EACCES|EPERM/);
     expect(() => openStateFolder('/proc/nope', 0)).toThrow(/The state directory \/proc\/nope cannot be used/);
     writeFileSync(join(dir, 'file'), '');

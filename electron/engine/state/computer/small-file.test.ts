@@ -4,7 +4,7 @@ import { readSmallFile } from './small-file.ts';
 
 const { filename, dirname } = import.meta;
 
-it('reads a file up to the limit, and not one byte more', async () => {
+it('readSmallFile reads a file up to the limit, and refuses one that is a byte larger', async () => {
   const { size } = statSync(filename);
   expect(await readSmallFile(filename, size)).toHaveLength(size);
   await expect(readSmallFile(filename, size - 1)).rejects.toMatchObject({ code: 'EFBIG' });
@@ -15,7 +15,7 @@ it.each([
   ['/dev/zero', false, 'EFTYPE'],
   [dirname, true, 'EISDIR'],
   ['hunter2', true, 'ENOENT'],
-])('refuses what is no small file, and does not repeat its path (%#)', async (path, allowsPipe, code) => {
+])('an unusable path is refused as a small file, without repeating it (%#)', async (path, allowsPipe, code) => {
   const message: unknown = expect.not.stringContaining(path);
   await expect(readSmallFile(path, 100, { allowsPipe })).rejects.toMatchObject({ code, message });
 });

@@ -18,7 +18,7 @@ import { writeWholeFile, writeWholeFileSync } from './whole-file.ts';
 
 const toError = (cause: unknown) => new Error(errorReason(cause));
 
-describe.skipIf(process.platform === 'win32')('a file that the operator asks for', () => {
+describe.skipIf(process.platform === 'win32')('an output file that is written atomically', () => {
   let folder = '';
   let path = '';
   beforeEach(() => {
@@ -71,7 +71,7 @@ describe.skipIf(process.platform === 'win32')('a file that the operator asks for
     ]);
   });
 
-  it('does not give its mode to a file that a link under its temporary name leads to', async () => {
+  it('does not pass its mode to the target of a symbolic link planted at its temporary name', async () => {
     const other = join(folder, 'other');
     writeFileSync(path, 'old', { mode: 0o700 });
     writeFileSync(other, 'private', { mode: 0o600 });
@@ -82,13 +82,13 @@ describe.skipIf(process.platform === 'win32')('a file that the operator asks for
     expect(statSync(other).mode & 0o777).toBe(0o600);
   });
 
-  it('may be a device', () => {
+  it('may be a link to a device, which is left in place', () => {
     symlinkSync('/dev/null', path);
     writeWholeFileSync(path, 'new', 'overwrite');
     expect([lstatSync(path).isSymbolicLink(), readdirSync(folder)]).toEqual([true, ['out']]);
   });
 
-  it('is named without an error code in an unexpected failure', async () => {
+  it('is named in plain words, without an error code, in an unexpected failure', async () => {
     const { message } = failureOf(await readFile(path).catch((error: unknown) => error));
     expect(message).toBe(`Cannot use ${path}: there is no such file or directory.`);
   });

@@ -45,7 +45,7 @@ it('an invalid entry of a list is named by its index', async () => {
   });
 });
 
-it('a rule without a message of its own gets a general one', async () => {
+it('a validation rule without a message of its own gets a generic message', async () => {
   const input = z.object({ id: z.string().regex(/^a$/), name: z.string().min(1) });
   const call = os.input(input).handler(() => null);
   const other = createRouterClient(os.use(failureMiddleware).router({ call }), { context: {} });

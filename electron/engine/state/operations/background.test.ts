@@ -8,7 +8,7 @@ function logged() {
   return { lines, background: backgroundForTest(pino({ level: 'warn' }, { write })) };
 }
 
-it('logs a failure instead of ending the process, unless the abort has caused it', async () => {
+it('failed background work is logged without ending the process, unless the abort caused the failure', async () => {
   const { lines, background } = logged();
   background.start('count', () => JSON.parse('{'));
   background.start('wait', (signal) => new Promise((_, reject) => signal.addEventListener('abort', reject)));
@@ -17,7 +17,7 @@ it('logs a failure instead of ending the process, unless the abort has caused it
   expect(lines).toMatchObject([{ level: pino.levels.values['error'], msg: 'could not count' }]);
 });
 
-it('starts nothing once it has stopped, and leaves no timer', async () => {
+it('no background work starts after the stop, and no timer is left', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const [background, work] = [backgroundForTest(), vi.fn()];
@@ -31,7 +31,7 @@ it('starts nothing once it has stopped, and leaves no timer', async () => {
   expect([work.mock.calls.length, vi.getTimerCount()]).toEqual([3, 0]);
 });
 
-it('waits for work that other work has begun meanwhile', async () => {
+it('shutdown waits for background work that other work has started meanwhile', async () => {
   const [background, ended] = [backgroundForTest(), vi.fn()];
   const turn = () => new Promise((resolve) => setImmediate(resolve));
   background.start('ask', async () => {
@@ -43,7 +43,7 @@ it('waits for work that other work has begun meanwhile', async () => {
   expect(ended).toHaveBeenCalled();
 });
 
-it('names the work that ignores the abort, and gives up on it', async () => {
+it('shutdown logs the background work that ignores the abort, and stops waiting for it', async () => {
   const { lines, background } = logged();
   background.start('hang', () => new Promise(() => undefined));
   await background.stop();

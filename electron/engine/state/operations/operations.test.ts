@@ -10,7 +10,7 @@ import { OperationManager } from './operations.ts';
 
 const whole = { hostId: null, host: null };
 
-describe('operations', () => {
+describe('the operation manager', () => {
   let dir: string;
   let store: FleetStore;
   let now = 1000;
@@ -46,7 +46,7 @@ describe('operations', () => {
     expect(store.getOperation(begun.operationId)).toEqual(seen.at(-1));
   });
 
-  it('records a failed step with host and next step, and skips what was to come', async () => {
+  it('records a failed step with its host and exit code, and skips the remaining steps', async () => {
     const operations = open();
     const begun = operations.begin({ kind: 'clusterCreate', title: 'Create' }, async (run) => {
       run.announce([{ ...whole, step: 'Later' }]);
@@ -66,7 +66,7 @@ describe('operations', () => {
     expect(ended.steps.map((step) => step.state)).toEqual(['skipped', 'failed']);
   });
 
-  it('marks what a killed engine left running as unknown', async () => {
+  it('marks operations that a killed engine left running as unknown', async () => {
     const operations = open();
     const begun = operations.begin({ kind: 'clusterCreate', title: 'Create' }, (run) =>
       run.step({ ...whole, step: 'Wait' }, () => new Promise<never>(() => undefined)).then(() => ''),
@@ -83,7 +83,7 @@ describe('operations', () => {
       };
     };
 
-    it('come to their end, are told and can be asked for', async () => {
+    it('finishes a running operation, notifies listeners and still lists it', async () => {
       const operations = open();
       const { promise: gate, resolve: go } = Promise.withResolvers<void>();
       const begun = operations.begin(
@@ -107,7 +107,7 @@ describe('operations', () => {
       expect(operations.running()).toEqual([]);
     });
 
-    it('do not begin, and stand in nobody’s way', () => {
+    it('fails to begin an operation, and does not count it as running', () => {
       const operations = open();
       fill();
       const begin = () =>
@@ -117,7 +117,7 @@ describe('operations', () => {
     });
   });
 
-  it('stops one when asked, and the others on close', async () => {
+  it('stops one operation on request, and the others on close', async () => {
     const operations = open();
     const begin = () =>
       operations.begin({ kind: 'labUp', title: 'Start hosts' }, async (run) => {

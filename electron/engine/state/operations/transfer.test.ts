@@ -14,7 +14,7 @@ function reported(totalBytes: number | null, seen: readonly (readonly [atMs: num
   return details;
 }
 
-it('tells bytes, rate and time left, and does not count what was there already', () => {
+it('transfer progress shows bytes, rate and time left, and the rate excludes bytes that were already there', () => {
   const details = reported(100 * MIB, [
     [0, 40 * MIB],
     [500, 45 * MIB],
@@ -23,19 +23,19 @@ it('tells bytes, rate and time left, and does not count what was there already',
   expect(details).toEqual(['40 MiB of 100 MiB', '45 MiB of 100 MiB', '60 MiB of 100 MiB, 10 MiB/s, 4 s left']);
 });
 
-it('forgets a fast beginning', () => {
+it('the transfer rate reflects recent progress, not a fast beginning', () => {
   const slow = Array.from({ length: 30 }, (_, second) => [1000 + 1000 * second, (100 + second) * MIB] as const);
   expect(reported(729 * MIB, [[0, 0], ...slow]).at(-1)).toBe('129 MiB of 729 MiB, 1 MiB/s, 10 min left');
 });
 
-it('says that a total is an estimate, and forgets it once more has come', () => {
+it('transfer progress marks an estimated total, and drops it once it is exceeded', () => {
   const details: string[] = [];
   const tell = createTransferReporter({ progress: (_ratio, detail) => details.push(detail ?? '') }, () => 0);
   for (const sentBytes of [40 * MIB, 101 * MIB]) tell({ sentBytes, totalBytes: 100 * MIB, isAbout: true });
   expect(details).toEqual(['40 MiB of about 100 MiB', '101 MiB']);
 });
 
-it('tells no end where the size is not known, and no rate while nothing comes', () => {
+it('transfer progress shows no time left for an unknown size, and no rate while nothing arrives', () => {
   expect(
     reported(null, [
       [0, 0],

@@ -54,8 +54,8 @@ async function connect(secret: string | null) {
   return { ended: held.next(), leave: () => leaving.abort() };
 }
 
-describe('a personal link', () => {
-  it('signs in one of two browsers that use it at once', async () => {
+describe('a personal sign-in link', () => {
+  it('signs in only one of two browsers that use it at once', async () => {
     const link = await people.add({ name: 'ada', role: 'viewer' });
     expect((await Promise.all([use(link), use(link)])).map(roleOf)).toEqual(['viewer', null]);
   });
@@ -68,7 +68,7 @@ describe('a personal link', () => {
     expect(await use(late)).toBeNull();
   });
 
-  it('has the fixed address, also after a restart and beside a console on a free port', async () => {
+  it('uses the fixed console address, also after a restart and beside a console on a random port', async () => {
     expect((await people.add({ name: 'ada', role: 'viewer' })).url).toMatch(/^\/#token=/);
     await people.setAddress({ origin: 'https://team.example', isFixed: true });
     await people.setAddress({ origin: 'http://127.0.0.1:1', isFixed: false });
@@ -113,7 +113,7 @@ describe('a session', () => {
     expect(roleOf(secret)).toBe('viewer');
   });
 
-  it("ends its connection when the role changes, and nobody else's", async () => {
+  it("loses its connection when the person's role changes, and other sessions do not", async () => {
     const [ada, bob] = [await signedIn('ada', 'admin'), await signedIn('bob', 'admin')];
     const [ofAda, ofBob] = [await connect(ada), await connect(bob)];
     await people.setRole({ name: 'ada', role: 'viewer' });
@@ -140,7 +140,7 @@ describe('a session', () => {
 });
 
 describe('single sign-on', () => {
-  it("takes the list's role before a group's, and refuses a person with neither", async () => {
+  it("prefers a person's listed role to a group's role, and refuses a person with neither", async () => {
     await people.add({ name: 'ada@example.org', role: 'viewer' });
     expect(roleOf(await withSso('ada@example.org', 'admin'))).toBe('viewer');
     expect(roleOf(await withSso('bob@example.org', 'operator'))).toBe('operator');
@@ -148,7 +148,7 @@ describe('single sign-on', () => {
     expect(people.list().map(({ isFromGroup }) => isFromGroup)).toEqual([false, true]);
   });
 
-  it('ends after 12 hours, also on an open connection', async () => {
+  it('ends a session after 12 hours, also on an open connection', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     const secret = await withSso('bob@example.org', 'operator');
     nowUnixMs += 12 * HOUR_MS - 1;
@@ -167,7 +167,7 @@ describe('single sign-on', () => {
     expect(roleOf(await withSso('bob@example.org', 'operator'))).toBe('viewer');
   });
 
-  it('removes a member of a group whose session has ended, but no name that it has never seen', async () => {
+  it('can remove a group member whose session has ended, but not a name that it has never seen', async () => {
     await withSso('bob@example.org', 'operator');
     nowUnixMs += DAY_MS;
     await restart();
@@ -176,13 +176,13 @@ describe('single sign-on', () => {
     expect(await withSso('bob@example.org', 'operator')).toBeNull();
   });
 
-  it('ends when the console gets other roles for its groups', async () => {
+  it('ends a session when the rules that map groups to roles change', async () => {
     const secret = (await withSso('bob@example.org', 'admin')) as string;
     expect(people.sessions.personOf({ secret, ssoRules: 'other rules' })).toBeNull();
   });
 });
 
-it('audits changes and sign-ins with their authors, a repeated refusal once, and no wrong token', async () => {
+it('the audit log has changes to people and sign-ins, a repeated refusal once, and no wrong token', async () => {
   const secret = await signedIn('ada', 'viewer');
   await people.setRole({ name: 'ada', role: 'admin' });
   await people.sessions.signOut(proofOf(secret));
@@ -200,7 +200,7 @@ it('audits changes and sign-ins with their authors, a repeated refusal once, and
   ]);
 });
 
-it('refuses to add a person twice, or to change an unknown one', async () => {
+it('adding a person twice, or changing an unknown person, is refused', async () => {
   await people.add({ name: 'ada', role: 'viewer' });
   await expect(people.add({ name: 'ada', role: 'admin' })).rejects.toThrow(/already on the list/);
   const bob = { name: 'bob', role: 'admin' } as const;
@@ -209,13 +209,13 @@ it('refuses to add a person twice, or to change an unknown one', async () => {
   expect(people.list()).toMatchObject([{ name: 'ada', role: 'viewer', unusedLinks: 1 }]);
 });
 
-it('never overwrites a damaged file', async () => {
+it('a damaged people.json is never overwritten', async () => {
   writeFileSync(path(), '{');
   await expect(people.add({ name: 'ada', role: 'admin' })).rejects.toThrow(/cannot be read/);
   expect(readFileSync(path(), 'utf8')).toBe('{');
 });
 
-it('ignores the case of a name, and refuses letters that only look like ASCII', () => {
+it("a person's name is lower-cased, and letters that only look like ASCII are refused", () => {
   expect(personNameSchema.parse('Kim@Example.org')).toBe('kim@example.org');
   expect(personNameSchema.safeParse('\u212Aim@example.org').success).toBe(false);
 });

@@ -42,13 +42,13 @@ it.for([
   [6, ['0.8.0-a', '0.7.0-b'], true],
   [6, ['0.8.0-a'], false],
   [6, [], false],
-] as const)('with schema %i and clusters of %j, makes a copy: %s', ([schema, releases, isCopied]) => {
+] as const)('state with schema %i and clusters of %j is copied first: %s', ([schema, releases, isCopied]) => {
   const { copy, open } = stateWith(schema, releases);
   expect(open().some((text) => text.includes(copy))).toBe(isCopied);
   expect(existsSync(copy)).toBe(isCopied);
 });
 
-it('copies all state privately, and nothing of an interrupted copy or of running hosts', () => {
+it("the pre-upgrade copy has all state, is private, and omits an interrupted copy and lab hosts' data", () => {
   const { folder, copy, open } = stateWith(6, ['0.2.0-a']);
   for (const name of ['clusters/c-1/ca.key', 'lab/known_hosts', 'lab/host-1/data', 'before-upgrade.part/half']) {
     mkdirSync(dirname(folder.file(name)), { recursive: true });
@@ -64,20 +64,20 @@ it('copies all state privately, and nothing of an interrupted copy or of running
   database.close();
 });
 
-it('examines a directory only once', () => {
+it('a state directory is checked for the pre-upgrade copy only once', () => {
   const { copy, add, open } = stateWith(6, []);
   open();
   add('0.1.0-adopted');
   expect([open(), existsSync(copy)]).toEqual([[], false]);
 });
 
-it('examines a directory again that the previous release has examined', () => {
+it('a state directory that the previous release has checked is checked again for the pre-upgrade copy', () => {
   const { folder, copy, open } = stateWith(6, ['0.7.0-a']);
   writeFileSync(folder.file('upgrade-checked'), '');
   expect([open().length, existsSync(copy)]).toEqual([1, true]);
 });
 
-it('refuses to go on without a complete copy, and tries again at the next start', () => {
+it('startup fails if the pre-upgrade copy is incomplete, and the next start tries again', () => {
   const { folder, copy, open } = stateWith(5, []);
   symlinkSync('loop', folder.file('loop'));
   expect(open).toThrow('cannot be copied');

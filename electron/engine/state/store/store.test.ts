@@ -99,7 +99,7 @@ describe('the fleet store', () => {
     expect(left.map(({ hash }) => hash)).toEqual(['x', 'c-bbbbbbbb']);
   });
 
-  it('tells an unfinished creation from a later unfinished change', () => {
+  it('distinguishes an unfinished creation from a later unfinished change', () => {
     const store = open();
     const seen = (['provisioning', 'incomplete', 'provisioned', 'provisioning', 'incomplete'] as const).map(
       (lifecycle) => {
@@ -110,7 +110,7 @@ describe('the fleet store', () => {
     expect(seen).toEqual([undefined, undefined, undefined, true, true]);
   });
 
-  it('rolls a failed change back', () => {
+  it('rolls back a failed transaction', () => {
     const store = open();
     store.putHost(host);
     expect(() =>
@@ -124,7 +124,7 @@ describe('the fleet store', () => {
     store.close();
   });
 
-  it('lists hosts as the file has them after changes, a refusal and a rollback, and parses no untouched one again', () => {
+  it('lists the right hosts after changes, a refusal and a rollback, and does not reparse unchanged ones', () => {
     const store = open();
     const named = (letter: string) => ({ ...host, hostId: `h-${letter.repeat(8)}`, name: letter });
     for (const letter of 'abc') store.putHost(named(letter));
@@ -154,7 +154,7 @@ describe('the fleet store', () => {
     expect(readFileSync(path).equals(before)).toBe(true);
   });
 
-  it('refuses a file that lost its content, and takes an empty one where there was no fleet', () => {
+  it('refuses a file that has lost its content, but accepts an empty one in a new state directory', () => {
     writeFileSync(path, '');
     open().close();
     writeFileSync(path, '');
@@ -181,7 +181,7 @@ describe('the fleet store', () => {
     expect(open).toThrow(/later version/);
   });
 
-  it('takes over a file from before hosts had a way to them', () => {
+  it('migrates a file of schema 1, whose hosts had no alias, jump host or transport', () => {
     const old = new DatabaseSync(path);
     old.exec(`CREATE TABLE hosts (host_id TEXT PRIMARY KEY, name TEXT NOT NULL UNIQUE, address TEXT NOT NULL,
         port INTEGER NOT NULL, user TEXT NOT NULL, doc TEXT NOT NULL, UNIQUE (address, port, user));

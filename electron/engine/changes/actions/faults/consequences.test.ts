@@ -51,7 +51,7 @@ it.each<Fault>([{ kind: 'stalledDisk' }, { kind: 'failingDisk' }, { kind: 'crash
   },
 );
 
-it('says that writes have stopped where the disks of a quorum stall', () => {
+it('the health says that writes have stopped if a fault stalls the disks of a majority', () => {
   expect(healthOf(clusterStatusOf(holding({ kind: 'stalledDisk' }, [2, 3])))).toMatchObject({
     headline: 'Writes have stopped.',
     detail: expect.stringContaining('node-2 and node-3 are disabled by an injected fault (stalled disk)'),
@@ -116,7 +116,7 @@ it.each([
   expect(reported(observed, fields).refusals.join()).toContain(words);
 });
 
-it('counts packets that are dropped one way as a cut of both', () => {
+it('the preview counts a link whose packets are dropped in one direction as cut in both', () => {
   const { cutLinks, after } = reported(withRoot, { kind: 'dropPackets', links: [1, 3].map((to) => ({ from: 2, to })) });
   expect([cutLinks.length, after.working]).toEqual([4, 2]);
 });

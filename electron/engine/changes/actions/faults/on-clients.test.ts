@@ -20,7 +20,7 @@ const seenAt = (address: string) =>
     port: 22,
   });
 
-it("refuses the clients of a host whose only name the node's host cannot resolve", async () => {
+it("a client fault is refused for a host that has only a name that the node's host cannot resolve", async () => {
   expect(await seenAt('192.0.2.9')).toEqual(['192.0.2.9']);
   expect(await seenAt('known.example')).toEqual(['known.example']);
   await expect(seenAt('unknown.example')).rejects.toThrow('cannot resolve db9 (unknown.example)');

@@ -17,7 +17,7 @@ it.for([
   expect(describeAlertChange({ kind: 'silence', forMs: null, hostId }, { ...context, silences }).outcome).toBe(says);
 });
 
-it("keeps the proxy's password only for the same proxy and user", () => {
+it('a change of the proxy keeps the stored password only for the same proxy and user', () => {
   const proxy = { url: 'http://proxy.test', user: 'ops', except: [] };
   const present = withProxy({ duties: {}, secrets: {} }, { ...proxy, password: 'hush' });
   expect(present.duties).toEqual({ proxy });

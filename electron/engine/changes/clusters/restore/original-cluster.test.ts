@@ -35,10 +35,10 @@ async function inspectWithNewCaOf(clusterId: string) {
   return { refusal: refusals.map(adviceText).join(), risks: risks.map(({ kind }) => kind) };
 }
 
-it('refuses a restore while the original responds with a CA that is newer than the backup', async () => {
+it('a restore as a new cluster is refused while the original responds with a CA newer than the backup', async () => {
   expect((await inspectWithNewCaOf(ORIGINAL)).refusal).toContain('orders is not lost');
 });
 
-it("needs a loss accepted while a server of an unknown CA responds, which may be the company's", async () => {
+it('a restore as a new cluster risks a loss while a server with an unknown CA is at the old endpoint', async () => {
   expect(await inspectWithNewCaOf('c-00000002')).toEqual({ refusal: '', risks: ['deletion', 'loss'] });
 });

@@ -10,7 +10,7 @@ it.for([
   ['/srv', true, undefined],
   [null, false, undefined],
 ] as const)(
-  'a node without data whose chosen folder %s exists (%s) has the trouble %s',
+  'the disk search, for a node without data whose data directory %s exists (%s), reports the problem %s',
   async ([dataFolder, exists, trouble]) => {
     const { member, host } = nodes[0]!;
     const read = async (script: unknown) =>
@@ -24,7 +24,7 @@ it.for([
   },
 );
 
-it('finds the data in a home folder that has moved since the console last asked', async () => {
+it('the disk search finds data in a home directory that has moved since the console last checked', async () => {
   const { member, host } = nodes[0]!;
   let facts = { home: '/home/ops' };
   const withoutRuntime = { owner: { clusterId: member.clusterId, nodeId: member.nodeId } };
@@ -44,7 +44,7 @@ it('finds the data in a home folder that has moved since the console last asked'
   });
 });
 
-it('finds what a recovery has staged on a host whose data disk is not mounted', async () => {
+it('the disk search finds the copies that a recovery has staged on a host whose data disk is not mounted', async () => {
   const { member, host } = nodes[0]!;
   const values = { ...survey, snapshot: null, chosen: [], accepted: [] };
   const staged = [

@@ -46,7 +46,7 @@ function hostWith(name: string, content: Buffer) {
   return { home, list };
 }
 
-describe.skipIf(process.platform !== 'linux')('without a runtime (needs Linux)', () => {
+describe.skipIf(process.platform !== 'linux')('listing a data directory without a Node runtime (needs Linux)', () => {
   it('finds the fence of data that is set aside under another generation', () => {
     const { list } = hostWith(`generation-3/${SUPERSEDED_MARKER_FILE}`, Buffer.from('c-aaaaaaaa.4\n'));
     expect(list()).toMatchObject({ supersededBy: undefined, fences: ['c-aaaaaaaa.4'] });
@@ -62,7 +62,7 @@ describe.skipIf(process.platform !== 'linux')('without a runtime (needs Linux)',
     expect(hostWith(name, releasedSuperblock(copies)).list().withoutRuntime).toEqual({ owner: named });
   });
 
-  it('a folder that the login cannot enter is not taken for an empty one', () => {
+  it('reports a directory that the SSH user cannot enter as inaccessible, not as empty', () => {
     const { home, list } = hostWith('superblock', releasedSuperblock(4));
     expect(list().closed).toBeUndefined();
     chmodSync(home, 0);

@@ -5,8 +5,8 @@ import { factsOf, said, survey } from './facts-under-test.ts';
 import { recoveryPreviewOf } from './recovery.ts';
 import { formatZonedTime } from '../../../../shared/times.ts';
 
-describe('the account of the loss', () => {
-  it('says what is chosen, what was accepted, and from when nothing is known', () => {
+describe('the data loss report of a recovery', () => {
+  it('lists the chosen slots, the accepted slots, and the time after which nothing is known', () => {
     const facts = factsOf([{}, null, null]);
     expect(said(facts)).toEqual([
       'Certainly chosen: Everything up to slot 100. It is kept.',
@@ -16,7 +16,7 @@ describe('the account of the loss', () => {
     expect(recoveryPreviewOf(facts).account?.entries[1]?.details).toEqual(['slot 101: put "jobs/7"', 'and 1 more']);
   });
 
-  it('counts what a lost node was last seen to have decided', () => {
+  it('counts as lost the further slots that a lost node was last seen to have decided', () => {
     const facts = factsOf([{}, null, null], { ageMs: 60_000, sample: { decidedUpTo: 130, peers: [] } });
     expect(recoveryPreviewOf(facts).account?.lostSlots).toBe(28);
     expect(said(facts)?.[2]).toMatch(/^Possibly lost: .* may still be on db2 and db3/);
@@ -32,12 +32,12 @@ describe('the account of the loss', () => {
     });
   });
 
-  it('names no time that rests on a value that was only accepted', () => {
+  it('does not date the loss by a value that was only accepted', () => {
     const caughtUp = [{ atUnixMs: NOW - 1000, decidedUpTo: 102 }, ...survey.caughtUp];
     expect(recoveryPreviewOf(factsOf([{ caughtUp }, null, null])).account?.knownUntilUnixMs).toBe(NOW - 60_000);
   });
 
-  it('names no time after the beginning of a generation that is lost', () => {
+  it('does not date the loss later than the start of a generation that is lost', () => {
     const facts = factsOf([{}, null, null]);
     const seed = { slot: 100, sha256: '', bytes: 1, revisionBump: 0, isPlanted: true };
     const beginning = { kind: 'recover', generation: 2, revision: 1, membersBefore: 3, hasServed: true, seed } as const;
@@ -49,7 +49,7 @@ describe('the account of the loss', () => {
     expect(recoveryPreviewOf({ ...facts, cluster }).account?.knownUntilUnixMs).toBe(NOW - 90_000);
   });
 
-  it('names no time from the nodes of an earlier attempt, which never had the latest writes', () => {
+  it('does not date the loss by the nodes of an earlier attempt, which never had the latest writes', () => {
     const facts = factsOf([{}, null, null]);
     const beginnings = [2, 3].map((generation) => ({ generation, hasServed: false, beganAtUnixMs: NOW }));
     const cluster = { ...facts.cluster, generation: { number: 3 }, beginnings } as typeof facts.cluster;
@@ -62,7 +62,7 @@ describe('the account of the loss', () => {
     expect(said(facts)?.at(-1)).toContain('may be of any age');
   });
 
-  it('says that nothing is lost only if a quorum of the disks is whole', () => {
+  it('says that nothing is lost only if a quorum of the disks is intact', () => {
     expect(said(factsOf([{}, {}, {}]))?.at(-1)).toMatch(/no acknowledged write is lost\.$/);
     expect(said(factsOf([{}, {}, null]))?.at(-1)).toMatch(/is lost, unless another console has recovered .* on db3\.$/);
     expect(said(factsOf([{}, { isWhole: false }, null]))?.at(-1)).toMatch(/are lost\.$/);

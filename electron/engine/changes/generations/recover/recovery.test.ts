@@ -41,7 +41,7 @@ describe('the preview of a recovery', () => {
     expect([nodes.map(({ survives }) => survives), account?.chosenUpTo]).toEqual([[true, false, false], 200]);
   });
 
-  it('refuses while a node serves clients, after another console, and without a survivor', () => {
+  it('is refused if a node serves clients, another console changed the cluster, or no node survives', () => {
     const facts = factsOf([{}, null, null]);
     const refusal = (more: Partial<RecoveryFacts>) => recoveryPreviewOf({ ...facts, ...more }).refusals.join();
     expect(refusal({})).toBe('');
@@ -50,7 +50,7 @@ describe('the preview of a recovery', () => {
     expect(refusal({ without: [nodeIdOf(1)] })).toMatch(/^No node of orders can be recovered.*Leave out fewer nodes/);
   });
 
-  it('refuses if a survivor has expired certificates, or a lost node runs and cannot be asked', () => {
+  it('is refused if a survivor has expired certificates, or a lost node has an open client port', () => {
     const facts = factsOf([{}, null, null]);
     const refusal = (more: Partial<RecoveryFacts>) => recoveryPreviewOf({ ...facts, ...more }).refusals.join();
     expect(refusal({ expired: [nodeIdOf(1)] })).toMatch(/have expired.*Renew them first/);
@@ -58,14 +58,14 @@ describe('the preview of a recovery', () => {
     expect(refusal({ expired: [nodeIdOf(2)], unasked: ['node-1'] })).toBe('');
   });
 
-  it('does not demand a renewal that would reach no member', () => {
+  it('only warns of expired certificates on a node that is no longer a member', () => {
     const facts = factsOf([{}, null, null]);
     const nodes = facts.nodes.map((node, at) => ({ ...node, member: { ...node.member, isLeaving: at === 0 } }));
     const { refusals, warnings } = recoveryPreviewOf({ ...facts, nodes, expired: [nodeIdOf(1)] });
     expect([refusals, warnings.at(-1)]).toEqual([[], expect.stringContaining('Renew them afterwards')]);
   });
 
-  it('reports a total loss if a generation has served and only its seed is left', () => {
+  it('reports a total loss if a generation has served and only its initial snapshot is left', () => {
     const generation = { number: 2, startedAtUnixMs: 5, nextMemberSlot: 4 };
     const seed = { slot: 100, sha256: '', bytes: 1, revisionBump: 0, isPlanted: false };
     const start = { generation: 2, kind: 'restore', beganAtUnixMs: 0, seed, revision: 1, membersBefore: 3 } as const;
@@ -113,7 +113,7 @@ describe('the preview of a recovery', () => {
   });
 });
 
-describe('the verdict on a recovery', () => {
+describe('the preview of a recovery, for each state of the cluster and its nodes,', () => {
   const [alone, two, all] = [factsOf([{}, null, null]), factsOf([{}, {}, null]), factsOf([{}, {}, {}])];
   const withCluster = (more: Partial<StoredCluster>) => ({ ...alone, cluster: { ...alone.cluster, ...more } });
   const withFirst = (
@@ -164,7 +164,7 @@ describe('the verdict on a recovery', () => {
     });
   });
 
-  it('goes on with a former member that serves, if no member is left', () => {
+  it('is not refused because a former member serves clients, if no member is left', () => {
     expect(recoveryPreviewOf({ ...withFirst(alone, {}, { isLeaving: true }), serving: ['node-1'] }).refusals).toEqual(
       [],
     );
@@ -178,7 +178,7 @@ describe('the verdict on a recovery', () => {
       withFirst(two, { disks: [] }, { moving: { from: null, to: '/srv', isCopied: false } }),
     ],
     ['chosen up to slot 100, accepted up to 102', withFirst(two, {}, { isLeaving: true })],
-  ])('leaves out a node that is unfit or no member: %s', (found, facts) => {
+  ])('leaves out a node that is unfit or is not a member: %s', (found, facts) => {
     expect(recoveryPreviewOf(facts).nodes).toMatchObject([
       { survives: false, found },
       { survives: true, disk: 'read' },
@@ -204,13 +204,13 @@ describe('the verdict on a recovery', () => {
     expect(recoveryPreviewOf(alone).warnings.join()).not.toContain('no recovery is needed');
   });
 
-  it('begins anew although the nodes of an interrupted recovery have a quorum and answer reads', () => {
+  it('starts a new recovery even if the nodes of an interrupted one have a quorum and answer reads', () => {
     const facts = { ...all, status: seenAs({}).status, serving: ['node-1'] };
     const preview = recoveryPreviewOf(decided({ ...facts, cluster: { ...all.cluster, ...interrupted(false) } }));
     expect(preview).toMatchObject({ title: 'Recover orders', refusals: [], account: { generation: 1 } });
   });
 
-  it('only finishes a recovery that has committed and serves', () => {
+  it('merely finishes an interrupted recovery if it has committed a write and its nodes serve', () => {
     const cluster = { ...all.cluster, ...interrupted(true) };
     const [serving, down] = [seenAs({}), all].map(({ status }) =>
       recoveryPreviewOf(decided({ ...all, cluster, status })),
@@ -225,7 +225,7 @@ describe('the verdict on a recovery', () => {
   });
 });
 
-describe('logs that differ', () => {
+describe('in a recovery from logs that differ,', () => {
   it('the preview names the unused disk, and does not say that nothing is lost', () => {
     const facts = factsOf([{ differsAt: 40 }, {}, null]);
     const { nodes, warnings, account, consent } = recoveryPreviewOf(facts);
@@ -265,7 +265,7 @@ describe('the plan of a recovery', () => {
   const riskyIn = (facts: RecoveryFacts) =>
     planOf(facts).steps.flatMap(({ checkConsent, title }) => (checkConsent ? title : []));
 
-  it('asks for the name, locks the survivors, and ends the stored order', () => {
+  it("needs the cluster's name as confirmation, locks the survivors, and ends any unfinished change", () => {
     expect(planOf(alone)).toMatchObject({
       refusals: [],
       risks: [deletion],
@@ -285,7 +285,7 @@ describe('the plan of a recovery', () => {
     expect([obstacleOf(gap), obstacleOf(gap, { acceptLoss: true })]).toEqual(['lossNotAccepted', null]);
   });
 
-  it('goes on only with the survivors of the preview', () => {
+  it('is refused as stale if the survivors differ from those of the preview', () => {
     const others = [[2], [1, 2]].map((slots) => obstacleOf(alone, { survivors: slots.map(nodeIdOf) }));
     expect([...others, obstacleOf(factsOf([{}, {}, null]))]).toEqual(['stale', 'stale', 'stale']);
     expect(obstacleOf(factsOf([{}, {}, null]), { survivors: [1, 3].map(nodeIdOf) })).toBe('stale');
@@ -305,7 +305,7 @@ describe('the plan of a recovery', () => {
     );
   });
 
-  it('is admitted with the name and the lock of the survivors, before the disks are read', () => {
+  it("requires the cluster's name and the lock on the survivors before the disks are read", () => {
     const deps = { store: { cluster: () => alone.cluster } } as unknown as ClusterStepContext['deps'];
     const survivors = [nodeIdOf(1)];
     expect(recoveryChange.planLater?.outline(deps, { clusterId: 'c-00000001', without: [], survivors })).toMatchObject({
@@ -315,7 +315,7 @@ describe('the plan of a recovery', () => {
     });
   });
 
-  it('checks the consent before the stop, the decision, the move of the data and the first write', () => {
+  it('checks the consent before stopping nodes, storing the generation, installing and the first write', () => {
     expect(riskyIn(alone)).toEqual([
       'Record the attempt, stop the nodes and fence their data',
       'Store and record the next generation',
@@ -353,7 +353,7 @@ describe('the plan of a recovery', () => {
     expect(asked).toEqual(['h-00000002', 'h-00000003']);
   });
 
-  it('saves the memory of a node before it stops that node', () => {
+  it('saves the in-memory state of a node before it stops that node', () => {
     const facts = { ...alone, toRescue: alone.nodes[0]?.member ?? null };
     const { runs } = recoveryPreviewOf(facts);
     expect([lossesIn(facts), lossesIn(alone)]).toMatchObject([[{ subject: 'memory', isPossible: true }], []]);
@@ -363,7 +363,7 @@ describe('the plan of a recovery', () => {
     ]);
   });
 
-  it('goes on without that memory only if the loss is accepted', async () => {
+  it("continues after failing to save a node's in-memory state only if that loss is accepted", async () => {
     const downloadsDir = mkdtempSync(join(tmpdir(), 'synod-memory-'));
     onTestFinished(() => rmSync(downloadsDir, { recursive: true }));
     const step: ClusterStepContext['run']['step'] = (_, action) => action({ progress: () => undefined });
@@ -391,7 +391,7 @@ describe('the plan of a recovery', () => {
     await expect(save([{ kind: 'loss' }])).rejects.toMatchObject({ failure: { kind: 'lossNotAccepted' } });
   });
 
-  it('continues above the last revision seen on a lost node', () => {
+  it('sets the new revision above the last revision seen on a lost node', () => {
     const facts = factsOf([{}, null, null], { ageMs: 60_000, sample: { revision: 900 } });
     const made = (revision: number) => recoverySeedOf({ slot: 100, sha256: '', bytes: 1, revision }, facts);
     expect(made(70)).toMatchObject({ revision: 1_000_000_900, seed: { revisionBump: 1_000_000_830 } });

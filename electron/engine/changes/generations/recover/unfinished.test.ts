@@ -34,7 +34,7 @@ it.for<[string, Situation, string[]]>([
     { order: { abandon: 'abandoned' }, disks: { 1: 'away', 2: 'away' } },
     [],
   ],
-])('what is advised instead of a recovery after the interruption of %s', ([, situation, remedies]) => {
+])('a recovery advises the expected alternative, if any, after the interruption of %s', ([, situation, remedies]) => {
   const { order, disks, serving = [], without = [] } = situation;
   const status = { ...clusterStatusOf(observedExample({ voters: 3 })), members: [] };
   const facts = { cluster: interruptedAttempt(order), nodes: surveyedNodes(disks), status, serving, without };
@@ -52,7 +52,7 @@ it.for<[Record<number, DiskExample>, number]>([
   );
 });
 
-it('an attempt has not committed because one that it replaced has', () => {
+it('a recovery attempt does not count as committed merely because an attempt that it replaced has', () => {
   const first = interruptedAttempt();
   const generation = { number: 3, startedAtUnixMs: 2, nextMemberSlot: 6 };
   const beginnings = first.beginnings?.flatMap((start) => [start, { ...start, generation: 3 }]);

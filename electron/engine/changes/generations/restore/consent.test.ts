@@ -18,7 +18,7 @@ describe('the consent to a restore', () => {
     );
   });
 
-  it('lets only the accepted nodes keep the old data, and never a quorum', () => {
+  it('covers only the agreed nodes keeping their old data, and never a quorum of them', () => {
     const now = { away: ['db3'], stopped: [1, 2], voters: [1, 2, 3], quorumSize: 2 };
     expect(describeNodesKeepingOldData(given, now)).toBeNull();
     expect(describeNodesKeepingOldData(given, { ...now, away: ['db2'], stopped: [1, 3] })).toBe('db2 does not respond');

@@ -24,7 +24,7 @@ function planOf(
   );
 }
 
-it("needs the cluster's name, and the lock on a majority of the hosts", () => {
+it("deleting set-aside data needs the cluster's name as confirmation, and the lock on a majority of hosts", () => {
   expect(planOf([copy])).toMatchObject({
     risks: [{ kind: 'deletion', subject: 'orders' }],
     lock: 'majority',
@@ -32,16 +32,16 @@ it("needs the cluster's name, and the lock on a majority of the hosts", () => {
   });
 });
 
-it('deletes no generation that the operator has not seen', () => {
+it('deleting set-aside data is refused if there is a generation that the preview did not show', () => {
   const obstacles = [undefined, [1, 2], [1]].map((shown) => callFailure(planOf([copy], shown))?.kind);
   expect(obstacles).toEqual([undefined, undefined, 'consentOutdated']);
 });
 
-it('leaves the data of former members alone', () => {
+it('deleting set-aside data leaves the data of former members alone', () => {
   expect(planOf([{ ...copy, isFormer: true }]).steps).toEqual([]);
 });
 
-it('deletes only at the members that have a copy, and says what is left', async () => {
+it('deleting set-aside data acts only on members that have a copy, and reports what is left', async () => {
   const work = {} as ClusterStepContext;
   const plan = planOf([copy, { ...copy, node: 'node-2', isFormer: true }], undefined, ['db3']);
   vi.mocked(deleteMemberOldGenerations).mockResolvedValue();
@@ -51,6 +51,6 @@ it('deletes only at the members that have a copy, and says what is left', async 
   expect(await planOf([]).outcome(work)).toBe('No member of orders has data set aside.');
 });
 
-it('advises listing the data again if a generation was not shown', () => {
+it('deleting set-aside data advises listing it again if the preview did not show a generation', () => {
   expect(callFailure(planOf([copy], [1]))?.remedies).toEqual([{ kind: 'showSetAside', cluster: 'orders' }]);
 });

@@ -41,7 +41,7 @@ const facts: RestoreFacts = {
 };
 const preview = (change: Partial<RestoreFacts>) => restorePreviewOf(order, { ...facts, ...change });
 
-it('counts every key that would change, and says so if that is unknown', () => {
+it('the preview of a restore counts the keys that would change, or says that the number is unknown', () => {
   expect(preview({})).toMatchObject({ refusals: [], warnings: [] });
   expect(preview({}).facts[1]).toBe(
     '6 keys would change: 3 added back, 2 with a different value, 1 removed; 40 unchanged.',
@@ -52,28 +52,28 @@ it('counts every key that would change, and says so if that is unknown', () => {
   );
 });
 
-it('goes on without a minority of the hosts, but not without a majority, which could serve the old data', () => {
+it('a restore proceeds if a minority of hosts is unreachable, but not a majority, which could serve old data', () => {
   expect(preview({ away: ['db3'] })).toMatchObject({ refusals: [], warnings: [expect.stringContaining('db3')] });
   expect(preview({ away: ['db2', 'db3'] }).refusals).toEqual([expect.stringContaining('db2 and db3 do not respond')]);
   expect(preview({ members: members.slice(1), away: ['db3'] }).refusals).toHaveLength(1);
 });
 
-it('refuses while data is half moved, because it would set aside the wrong folder', () => {
+it("a restore is refused while a node's data is half moved, because it would set aside the wrong directory", () => {
   const moving = { from: null, to: '/srv', isCopied: false };
   expect(preview({ members: [{ nodeId: 'n-1', name: 'node-1', moving }] }).remedies).toMatchObject([
     { kind: 'moveNode', folder: '/srv' },
   ]);
 });
 
-it('says what becomes of leases and locks', () => {
+it('the preview of a restore warns that existing leases cannot be renewed and locks may get a second holder', () => {
   expect(preview({}).facts.join()).toMatch(/Existing leases cannot be renewed.*lock.*second holder/);
 });
 
-it('says that the nodes are upgraded on the way', () => {
+it('the preview of a restore warns if it also upgrades the nodes', () => {
   expect(preview({ releaseVersion: '2' }).warnings).toEqual(['The nodes are also upgraded, from 1 to 2.']);
 });
 
-it('refuses to stop nodes that could not form a quorum again with their certificates', () => {
+it("a restore is refused if the nodes' certificates have expired, with the advice to rotate them", () => {
   expect(preview({ isExpired: true }).remedies).toMatchObject([{ kind: 'rotateCertificates' }]);
   expect(preview({ isExpired: true })).toMatchObject({
     refusals: { length: 1 },
@@ -87,11 +87,11 @@ it.for([
   [true, false, /has full access/],
   [true, true, /^$/],
   [true, null, /^$/],
-] as const)('warns if authentication goes from %s to %s', ([now, after, warning]) => {
+] as const)('a restore warns as needed if authentication goes from %s to %s', ([now, after, warning]) => {
   expect(preview({ auth: { now, after } }).warnings.join()).toMatch(warning);
 });
 
-it('refuses after another console has changed the cluster, and a cluster that is partly destroyed', () => {
+it('a restore is refused if another console has changed the cluster, or the cluster is partly destroyed', () => {
   expect(preview({ behind: 'Adopt it again.' }).refusals).toEqual(['Adopt it again.']);
   expect(preview({ cluster: { ...cluster, lifecycle: 'destroying' } }).remedies).toEqual([{ kind: 'restoreBackup' }]);
 });
@@ -107,7 +107,7 @@ describe('the plan of a restore', () => {
     order: { command: source.command(1e9), generation },
   } as StoredCluster;
 
-  it('asks for the name, locks a majority, and ends the stored order', () => {
+  it("needs the cluster's name as confirmation, locks a majority, and ends any unfinished change", () => {
     expect(planOf({})).toMatchObject({
       refusals: [],
       risks: [{ kind: 'deletion', subject: 'orders' }],
@@ -123,7 +123,7 @@ describe('the plan of a restore', () => {
     expect(runs[1]).toContain(`until step ${runs.length}`);
   });
 
-  it('stops if the facts are not those of the preview, or the data was replaced while the source was read', () => {
+  it('is refused if the facts differ from the preview, or the generation changed while the source was read', () => {
     const { consent } = preview({});
     const failures = [
       callFailure(planOf({}), consent),
@@ -133,7 +133,7 @@ describe('the plan of a restore', () => {
     expect(failures.map((failure) => failure?.kind)).toEqual([undefined, 'consentOutdated', 'consentOutdated']);
   });
 
-  it('is accepted for one backup or generation, and for these members', () => {
+  it('ties the consent to one backup or generation, and to the current members', () => {
     const undo: ResolvedRestoreSource = {
       ...source,
       command: (revisionBump) => ({ kind: 'undoRestore', generation: 4, revisionBump }),
@@ -178,7 +178,7 @@ it.for([
   { seen: 900, first: 0, highest: 900 },
   { seen: 900, first: 5000, highest: 5000 },
   { seen: 3, first: 0, highest: 7 },
-])('goes on above revision $highest, whatever the backup ends at', async ({ seen, first, highest }) => {
+])('a restore continues above the highest known revision, $highest', async ({ seen, first, highest }) => {
   const step: OperationRun['step'] = (_, action) => action({ progress: () => undefined });
   const status = () => ({ members: [{ observation: { sample: { revision: seen } } }] });
   const deps = { store: { listMembers: () => [] }, nodes: { status } };

@@ -29,7 +29,7 @@ it('a refusal to abandon says how to continue without the hosts that are away', 
   expect(routesOf('recover', { 1: 'wiped', 2: 'away' })).toEqual(['checkHosts', 'continueChange']);
 });
 
-it('looks for writes before and after it stops a generation, and only then puts the data back', () => {
+it('abandoning a generation checks for writes before and after stopping it, and only then restores the data', () => {
   const stages = (hasServed?: boolean) =>
     planOf(hasServed === undefined ? {} : { hasServed }).steps.flatMap(
       ({ title }) => /^(Check(?=.* writes)|Stop|Restore)/.exec(title)?.[0] ?? [],
@@ -38,7 +38,7 @@ it('looks for writes before and after it stops a generation, and only then puts 
   expect(stages()).toEqual(['Check', 'Restore']);
 });
 
-it('puts back and starts the nodes that were not fenced only if the generation has begun', async () => {
+it('abandoning restores and starts the nodes that were not fenced only if the new generation has begun', async () => {
   const nodesOf = async (verb: string, given: Parameters<typeof planOf>[0]) => {
     const asked: string[] = [];
     const store = { getMember: (nodeId: string) => (asked.push(nodeId), null) };
@@ -53,7 +53,7 @@ it('puts back and starts the nodes that were not fenced only if the generation h
   expect(await nodesOf('Start', { hasServed: false })).toEqual(['n-1', 'n-3']);
 });
 
-it('shows a stop only if the generation has begun', () => {
+it('the preview of abandoning a generation lists a stop only if the generation has begun', () => {
   const verbs = [{}, { hasServed: false }].map((given) =>
     previewAbandonGeneration(planOf(given).cluster)
       .map((line) => line.split(' ')[0])

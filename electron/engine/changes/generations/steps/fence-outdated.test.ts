@@ -9,18 +9,18 @@ function stops(at: { begun: number; served: number; hasStoodDown?: boolean; runs
   return isNodeGenerationOutdated(outdated, runs === undefined ? null : { generation: runs });
 }
 
-it('stops no node for a generation that has not served', () => {
+it('no node is stopped as outdated while the newest generation has not served', () => {
   expect(stops({ begun: 2, served: 1, hasStoodDown: false, runs: 1 })).toBe(false);
   expect(stops({ begun: 3, served: 2, hasStoodDown: false, runs: 1 })).toBe(false);
 });
 
-it('stops a former member once, and again if it is seen to run', () => {
+it('a former member is stopped as outdated once, and again if it is seen running', () => {
   expect(stops({ begun: 2, served: 2, hasStoodDown: false })).toBe(true);
   expect(stops({ begun: 2, served: 2, hasStoodDown: true })).toBe(false);
   expect(stops({ begun: 2, served: 2, hasStoodDown: true, runs: 1 })).toBe(true);
 });
 
-it('stops a member only if it runs on earlier data', () => {
+it('a member is stopped as outdated only if it runs on the data of an earlier generation', () => {
   expect([1, 2].map((runs) => stops({ begun: 2, served: 2, runs }))).toEqual([true, false]);
   expect(stops({ begun: 2, served: 2 })).toBe(false);
 });

@@ -62,7 +62,7 @@ function nodeWithData() {
 }
 
 describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs Linux)', () => {
-  it('a fence leaves a note and no superblock, and its rollback restores all files', () => {
+  it('a fence leaves a marker file and no superblock, and its rollback restores all files', () => {
     const { node, run, files } = nodeWithData();
     const before = files();
     run(fenceScript({ ...at, node }));

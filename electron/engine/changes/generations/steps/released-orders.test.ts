@@ -56,7 +56,7 @@ it.for([
   );
 });
 
-it('a restore that continues knows the generation for which it has fenced the nodes', () => {
+it('a restore that an earlier release left unfinished keeps its fenced nodes and generation ID when continued', () => {
   const { store, cluster } = open(stopping);
   const order = newAttemptOf(store, cluster.clusterId, { command: cluster.order!.command, nowUnixMs: 2 });
   expect(order.fenced).toHaveLength(3);
@@ -64,19 +64,19 @@ it('a restore that continues knows the generation for which it has fenced the no
   expect(generationIdOfOrder(cluster, order)).toBe('c-3b997416/2/1893456001457');
 });
 
-it('a recovery and the restore that it has replaced become one attempt, which can only be finished', () => {
+it('a stored recovery and the restore that it replaced migrate to one attempt, which cannot be abandoned', () => {
   const { order } = open(recovering).cluster;
   expect(order).toMatchObject({ command: { kind: 'recover' }, generation: { number: 5 }, cannotBeAbandoned: true });
   expect([order?.before.generation?.number, order?.fenced.length]).toEqual([3, 3]);
 });
 
-it('a stack that was being abandoned can only be finished too, because the replaced attempt cannot be reinstated', () => {
+it('a stored recovery that replaced a restore migrates the same way even if it was being abandoned', () => {
   const { order } = JSON.parse(recovering ?? '') as { order: object };
   const migrated = migrateReseedOrder({ ...order, abandon: 'abandoning' });
   expect(migrated).toEqual(migrateReseedOrder(order));
 });
 
-it('a stored destruction that has deleted nothing has the lifecycle to return to', () => {
+it("an earlier release's unfinished destruction keeps the lifecycle to restore if it is abandoned", () => {
   expect(open(destroying).cluster).toMatchObject({ lifecycle: 'destroying', beforeDestroy: 'provisioned' });
 });
 
@@ -101,7 +101,7 @@ it.for(rowsOf080)('cluster %# of 0.8.0 is read without losing a field', (row) =>
   expect(open(row).cluster).toMatchObject(withoutAway(row));
 });
 
-it('a recovery of 0.8.0 knows the origin of its seed, and can be continued', () => {
+it('a recovery stored by 0.8.0 keeps the origin of its initial snapshot, and can be continued', () => {
   const { cluster } = open(rowsOf080[1]);
   expect(cluster.beginnings?.[0]?.origin).toMatchObject({ generationId: 'c-gz32pr4y', values: [{ from: 1, upTo: 4 }] });
   expect(unfinishedAttempt(cluster)).toMatchObject({

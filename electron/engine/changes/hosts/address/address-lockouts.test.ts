@@ -10,7 +10,7 @@ it.for<[string, number, boolean, object, string[]]>([
   ['a client that is connected to this node alone', 1, false, { isConnected: true }, ['n-1']],
   ['a client that another node serves too', 0, false, { isConnected: true, nodeIds: ['n-1', 'n-2'] }, ['n-1']],
   ['a client that made one call to one of several nodes', 0, false, {}, ['n-1']],
-])('a new address beside %s has %i lockouts', ([, count, isOnlyNode, client, runningNodeIds]) => {
+])("changing a node's address, with %s, has %i lockouts", ([, count, isOnlyNode, client, runningNodeIds]) => {
   const recent = recentClients([recentClient({ certificate: 'api' }, client)], { runningNodeIds });
   expect(addressLockouts(node, { isOnlyNode, recent })).toHaveLength(count);
 });

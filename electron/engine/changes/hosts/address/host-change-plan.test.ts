@@ -27,7 +27,7 @@ it.for([
   [2, true, true],
   [3, true, false],
   [2, false, false],
-] as const)('with %i voters and new addresses: %s, writes stop: %s', ([voters, moves, outage]) => {
+] as const)('a host change with %i voters and new addresses: %s, stops writes: %s', ([voters, moves, outage]) => {
   expect(judgeHostChange(factsOf(carried(voters), { moves }))).toMatchObject({
     refusals: [],
     risks: outage ? [{ kind: 'outage' }] : [],
@@ -59,7 +59,7 @@ it.for([
   ['a copy of a home that is still in use', withOtherHome({ hasNodes: true, isOldInUse: true }), 'Log in as ops'],
   ['another home without the nodes, once the old login has gone', withOtherHome({}), MOVE],
   ['a login without root, in the system place', factsOf(inSystem), 'cannot become root'],
-] as const)('refuses %s', ([, facts, why]) => {
+] as const)('a host change is refused for %s', ([, facts, why]) => {
   expect(judgeHostChange(facts).refusals).toEqual([expect.stringContaining(why)]);
 });
 
@@ -68,12 +68,12 @@ it.for([
   [3, ['db2'], false],
   [3, ['db2', 'db3'], true],
   [4, ['db2', 'db3'], true],
-] as const)('of %i hosts, without %o, the cluster waits: %s', ([voters, away, waits]) => {
+] as const)('after a host change, with %i hosts and %o away, the cluster update waits: %s', ([voters, away, waits]) => {
   const cluster = carried(voters, { away });
   expect(pendingClusterUpdate(factsOf(cluster), cluster)?.waits).toBe(waits);
 });
 
-it('changes a key file while no other host can be reached, and leaves nothing to do', () => {
+it("changing a host's SSH key file while no other host is reachable needs no later update of the cluster", () => {
   const cluster = carried(3, { away: ['db2', 'db3'] });
   const { before } = factsOf(cluster);
   const changing = (more: object) => factsOf(cluster, { moves: false, wanted: { ...before, ...more } });
@@ -86,14 +86,14 @@ it('changes a key file while no other host can be reached, and leaves nothing to
   ]);
 });
 
-it('changes only the login without the key, and leaves the record', () => {
+it("without the CA key, a host's login can still be changed, and the update of the cluster waits", () => {
   const cluster = carried(3, { hasKey: false });
   const facts = factsOf(cluster, { moves: false });
   expect(judgeHostChange(facts).refusals).toEqual([]);
   expect(pendingClusterUpdate(facts, cluster)?.waits).toBe(true);
 });
 
-it('accepts another home that has the nodes, and any home on a reinstalled host', () => {
+it('a host change accepts a new home directory that holds the nodes, and any home on a reinstalled host', () => {
   expect(judgeHostChange(withOtherHome({ hasNodes: true }))).toMatchObject({ refusals: [], warnings: [] });
   expect(judgeHostChange(withOtherHome({ isReinstalled: true }))).toMatchObject({
     refusals: [],
@@ -101,12 +101,12 @@ it('accepts another home that has the nodes, and any home on a reinstalled host'
   });
 });
 
-it('accepts root with another home in the system place', () => {
+it('a host change accepts a root login in the system installation mode', () => {
   const asRoot = { facts: { privilege: 'root' }, unfit: [] } as const;
   expect(judgeHostChange(factsOf(inSystem, { login: asRoot })).refusals).toEqual([]);
 });
 
-it('refuses a login that fails, and offers to trust only an unknown key', () => {
+it('a host change is refused if the new login fails, and offers to trust an unknown but not a changed key', () => {
   const failing = (kind: 'hostKeyUnknown' | 'hostKeyChanged') => {
     const { failure } = new FailureError({ kind, message: 'No.', nextStep: 'Look.' });
     const { refusals, remedies = [] } = judgeHostChange(factsOf(carried(3), { login: { failure } }));
@@ -116,7 +116,7 @@ it('refuses a login that fails, and offers to trust only an unknown key', () => 
   expect([failing('hostKeyUnknown'), failing('hostKeyChanged')]).toEqual([true, false]);
 });
 
-it('restarts no node beside an unfinished recovery', () => {
+it('a host change restarts no node while a recovery is unfinished', () => {
   const beginnings = [{ kind: 'recover', hasServed: false, beganAtUnixMs: 1 }];
   const order = { command: { kind: 'recover' }, generation: { number: 2, startedAtUnixMs: 1 }, fenced: [] };
   const cluster = {
@@ -132,7 +132,7 @@ it('restarts no node beside an unfinished recovery', () => {
   });
 });
 
-it('changes the host of a cluster that needs an upgrade, but lets that cluster wait and restarts no node', () => {
+it('a host change in a cluster that needs an upgrade defers the update of the cluster, and restarts no node', () => {
   const upgrade = upgradeNeedFor('orders', '0.6.0-abc', null);
   const cluster = carried(2, { status: { ...carried(2).status, upgrade } });
   expect(pendingClusterUpdate(factsOf(cluster), cluster)?.waits).toBe(true);
@@ -144,7 +144,7 @@ it('changes the host of a cluster that needs an upgrade, but lets that cluster w
   });
 });
 
-it('warns of nodes that stay stopped and of the new address, but not for a new login', () => {
+it('a host change warns of stopped nodes and of the new client address, but not if only the login changes', () => {
   const status = clusterStatusOf(
     observedExample({ voters: 3, change: { 3: { service: { state: 'stopped' }, sample: false } } }),
   );

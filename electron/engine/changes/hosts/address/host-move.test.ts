@@ -59,16 +59,16 @@ test.for([
   ['returns to the address of the login', managed, { peerAddress: null }, true, '192.0.2.1'],
   ['goes on with a change that is repeated', managed, { peerAddress: '10.1.0.1' }, true, '10.1.0.1'],
   ['is not concerned by a new name', managed, { name: 'db2' }, false, '10.1.0.1'],
-] as const)('a node %s', ([, host, given, moves, address]) => {
+] as const)('after a host change, a node %s', ([, host, given, moves, address]) => {
   const move = hostMoveOf(host, given, [memberOn(host)]);
   expect([move.moves, nodeAddressesOf(move.wanted).address]).toEqual([moves, address]);
 });
 
-test('a node keeps its address at a console that logs in at another', () => {
+test("a host change keeps a node's peer address even if this console logs in at a different address", () => {
   expect(hostMoveOf(plain, { listenClient: '::' }, [memberOn(managed)]).wanted.peerAddress).toBe('10.1.0.1');
 });
 
-test("the log's addresses are remembered, and clients' former ones until the node has left them", () => {
+test('an address change keeps the addresses in the log, and former client addresses until the move is done', () => {
   const founder = memberOn(plain);
   const to = (clientAddress: string) => ({ address: founder.address, clientAddress });
   const first = withNewAddresses(founder, to('a'), true);
@@ -102,7 +102,7 @@ test.for([
   [{ address: '10.1.0.1', listenPeer: '127.0.0.1' }, ['fail']],
   [{ address: '10.1.0.1', listenClient: '127.0.0.1' }, ['pass', 'pass']],
   [{ address: '10.1.0.1', clientAddress: 'fd00::1', listenClient: '0.0.0.0' }, ['pass', 'fail']],
-] as const)('the addresses %j get the verdicts %j, although they can be bound', ([node, verdicts]) => {
+] as const)('the bindable addresses %j get the check verdicts %j', ([node, verdicts]) => {
   const { peer, client } = listenAddressesOf(node);
   const findings = addressFindings(node, { ownAddress: usable(peer), ownClientAddress: usable(client) });
   expect(findings.map(({ verdict }) => verdict)).toEqual(verdicts);

@@ -10,11 +10,11 @@ function partsOf(given: Partial<StoredCluster>): TrialLoadDeps {
   };
 }
 
-it("writes nothing to a cluster on the operator's own hosts", async () => {
+it('the trial load is refused for a cluster that is not a trial cluster', async () => {
   await expect(generateTrialLoad(partsOf({ origin: 'operator' }), 'c-1').next()).rejects.toThrow(/not a trial cluster/);
 });
 
-it('ends when the cluster is destroyed, or the caller cancels', async () => {
+it('the trial load ends when the cluster is being destroyed, or the caller cancels', async () => {
   const end = async (given: Partial<StoredCluster>, signal?: AbortSignal) => {
     const load = generateTrialLoad(partsOf({ origin: 'lab', ...given }), 'c-1', signal);
     await load.next();

@@ -11,7 +11,7 @@ const facts = {
   hasHidden: false,
 };
 
-it('reserves the host while its maintenance begins or ends', () => {
+it('entering or ending maintenance reserves the host', () => {
   expect(enterMaintenance.plan(order, facts)).toMatchObject({
     touches: { reserves: ['h-1'] },
     steps: [{ title: 'Enter maintenance' }],
@@ -22,6 +22,6 @@ it('reserves the host while its maintenance begins or ends', () => {
   });
 });
 
-it('has nothing to do on a host without nodes', () => {
+it('entering maintenance has no steps on a host without nodes', () => {
   expect(enterMaintenance.plan(order, { ...facts, members: [] }).steps).toEqual([]);
 });

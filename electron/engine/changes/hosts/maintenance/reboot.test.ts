@@ -108,7 +108,7 @@ test.each(['take b', 'run b', 'reboot b', 'release b'])(
   },
 );
 
-test('a host that does not boot keeps the lock', async () => {
+test('a reboot keeps the maintenance lock if the host does not come back', async () => {
   const { state, reboot } = fleet();
   state.boots = false;
   await expect(reboot()).rejects.toMatchObject({ failure: { kind: 'notBooted' } });
@@ -121,7 +121,7 @@ test('all hosts are checked first, and each is rebooted once', async () => {
   expect(await fleet().reboot(['a', 'b', 'a'])).toEqual(['a: Check', 'b: Check', ...rows('a'), ...rows('b')]);
 });
 
-test('a reboot continues after the progress that 0.3.0 stores, once', async () => {
+test('a reboot resumes once from the progress that 0.3.0 stored, and the next reboot covers all hosts', async () => {
   const { state, reboot, store } = fleet();
   const key = sha256(JSON.stringify([['a', 'b', 'c'].map(idOf), 'upgrade']));
   store.putDocument('reboot', key, { atUnixMs: state.nowMs, progress: { [idOf('a')]: { bootId: 'a', isDone: true } } });
@@ -130,7 +130,7 @@ test('a reboot continues after the progress that 0.3.0 stores, once', async () =
   expect(state.did).toEqual(whole('b', 'c', 'a', 'b', 'c'));
 });
 
-test('a day after a failed run, no host is skipped', async () => {
+test('a reboot that is repeated a day after a failed run skips no host', async () => {
   const { state, reboot } = fleet();
   state.fails = (act) => act === 'take b';
   await expect(reboot()).rejects.toThrow('take failed');

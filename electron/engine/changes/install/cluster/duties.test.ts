@@ -40,7 +40,7 @@ async function deliver(change: Record<number, Change>, errors: Record<number, Fa
   return { outcome: await plan.outcome(work), details };
 }
 
-it('a delivery succeeds if a stopped node has the files, which it loads when it starts', async () => {
+it('delivering alert and backup settings succeeds for a stopped node, which loads them when it starts', async () => {
   expect(await deliver({ 1: loaded, 2: loaded, 3: down('stopped') })).toEqual({
     outcome: 'Done.',
     details: [
@@ -52,7 +52,7 @@ it('a delivery succeeds if a stopped node has the files, which it loads when it 
 });
 
 it.for<Change>([{ sample: { dutiesRevision: 7 } }, { sample: false }])(
-  'a delivery names a node that does not confirm loading the settings (%#)',
+  'delivering alert and backup settings names a node that does not confirm loading them (%#)',
   async (third) => {
     const { outcome, details } = await deliver({ 1: loaded, 2: loaded, 3: third });
     expect(outcome).toBe("Done. The change is not in effect on node-3 until the cluster's plan is applied.");
@@ -60,14 +60,14 @@ it.for<Change>([{ sample: { dutiesRevision: 7 } }, { sample: false }])(
   },
 );
 
-it('a delivery succeeds with one reachable host, and fails with none or after losing the lock', async () => {
+it('delivering settings succeeds with one reachable host, and fails with none or after losing the lock', async () => {
   const [all, away] = [{ 1: loaded, 2: loaded, 3: loaded }, failing('unreachable')];
   expect((await deliver(all, { 1: away, 2: away })).outcome).toContain('not in effect on node-1 and node-2');
   await expect(deliver(all, { 1: away, 2: away, 3: away })).rejects.toMatchObject({ failure: { kind: 'hostsLeft' } });
   await expect(deliver(all, { 2: failing('lockLost') })).rejects.toMatchObject({ failure: { kind: 'lockLost' } });
 });
 
-it('leaves out a host that has come back since the lock was taken', async () => {
+it('delivering settings skips a host that was unreachable when the lock was taken', async () => {
   const { outcome, details } = await deliver({ 1: loaded, 2: loaded, 3: loaded }, { 2: failing('lockLost') }, false);
   expect(outcome).toContain('not in effect on node-2');
   expect(details[1]).toBe('host-2 did not respond when the cluster was locked.');

@@ -24,7 +24,7 @@ it.each([
 it.each([
   [99, 1],
   [100, 0],
-])('a limit of %i with 100 open connections has %i refusals', (maxConnections, refusals) => {
+])('a connection limit of %i with 100 open connections has %i refusals', (maxConnections, refusals) => {
   const status = statusWith({ clients: { connections: 100, top: [] } });
   expect(settingRefusals(status, changed({}, { maxConnections }))).toHaveLength(refusals);
 });
@@ -47,12 +47,12 @@ it.each<[ClusterSettings, ClusterSettings]>([
   [{}, { maxRequestBytes: 65_536 }],
   [{}, { maxConnections: 64 }],
   [{ backupEveryMs: 60_000 }, {}],
-])('a change from %j to %j warns of a loss, and the reverse does not', (more, less) => {
+])('a settings change from %j to %j has a risk, and the reverse has none', (more, less) => {
   const routes = [changed(more, less), changed(less, more), changed(more, more)];
   expect(routes.map((route) => settingRisks(route).length)).toEqual([1, 0, 0]);
 });
 
-it('warns when the recording of changes stops, but not when it begins', () => {
+it('turning off recordChanges has a risk, and turning it on has none', () => {
   const routes = [changed({}, { recordChanges: true }), changed({ recordChanges: true }, {})];
   expect(routes.map((route) => settingRisks(route).length)).toEqual([0, 1]);
 });

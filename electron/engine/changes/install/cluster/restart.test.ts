@@ -24,7 +24,7 @@ async function previewOf({ voters = 3, stored = [] as object[] }, more: Partial<
   return previewOfPlan((await planChange(deps, rollingRestartChange, { order: { clusterId } })).plan);
 }
 
-it('a restart that 0.7.0 has interrupted resumes, and skips only the restarted nodes that work', async () => {
+it('a rolling restart interrupted under 0.7.0 resumes, and skips only the restarted nodes that work', async () => {
   const members = [1, 2, 3].map(nodeIdOf);
   const stored = [
     {

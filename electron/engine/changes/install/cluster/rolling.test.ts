@@ -48,7 +48,7 @@ it('a restart is refused at once if the missing node is stopped, or its host doe
   expect(await restartOfFirst({ voters: 3, change: { 3: { never: true } } }, [3])).toEqual(['wouldLoseQuorum']);
 });
 
-it.for([down('restarting'), { never: true }])('waits for a node that may still come: %j', async (missing) => {
+it.for([down('restarting'), { never: true }])('a restart waits for a node that may return: %j', async (missing) => {
   expect(await restartOfFirst({ voters: 3, change: { 3: missing } })).toEqual(['waits', 'wouldLoseQuorum']);
 });
 
@@ -58,7 +58,7 @@ it('a restart waits once for a leader, and not at all if too few nodes run', asy
   expect(await restartOfFirst({ voters: 3, change: { ...apart, 2: down('stopped') } })).toEqual(['restarts']);
 });
 
-it('restarts each node under the maintenance lock', async () => {
+it('a rolling restart restarts each node under the maintenance lock', async () => {
   const cluster = new ScriptedCluster({ voters: 3 });
   await runRollingRestart(cluster, { clusterId, nodes: [restartOf(cluster, 2), restartOf(cluster, 3)] }, run);
   expect(cluster.happened.join()).toBe('takeTurn,restarts 2,releaseTurn,takeTurn,restarts 3,releaseTurn');
@@ -81,23 +81,23 @@ async function rollback(voters: number, { isSeen }: { isSeen: boolean }) {
   return { message, after: happened.slice(happened.indexOf('puts back 2') + 1) };
 }
 
-it.for([true, false])('rolls back without restarting a node that the quorum needs; seen: %s', async (isSeen) => {
+it.for([true, false])('a rollback does not restart a node that the quorum needs (failure seen: %s)', async (isSeen) => {
   const { message, after } = await rollback(3, { isSeen });
   expect(after).not.toContain('restarts 2');
   expect(message).toMatch(/previous files of .*node-2 were also restored, but take effect only with a restart/);
 });
 
-it('rolls back a node that the quorum can spare, under the maintenance lock', async () => {
+it('a rollback restarts a node that the quorum can spare, under the maintenance lock', async () => {
   expect((await rollback(5, { isSeen: true })).after).toEqual(['takeTurn', 'restarts 2', 'releaseTurn']);
 });
 
-it('restarts a node that does not work first', async () => {
+it('a rolling restart begins with a node that does not work', async () => {
   const cluster = new ScriptedCluster({ voters: 5, change: { 3: down('stopped') } });
   await runRollingRestart(cluster, { clusterId, nodes: [restartOf(cluster, 2), restartOf(cluster, 3)] }, run);
   expect(cluster.happened.filter((what) => what.startsWith('restarts'))).toEqual(['restarts 3', 'restarts 2']);
 });
 
-it('ends without a wait, a further restart or a rollback when it is stopped', async () => {
+it('an aborted rolling restart ends without a wait, a further restart or a rollback', async () => {
   const [cluster, stop] = [new ScriptedCluster({ voters: 3 }), new AbortController()];
   const nodes = [restartOf(cluster, 2, () => stop.abort()), restartOf(cluster, 3)];
   await expect(runRollingRestart(cluster, { clusterId, nodes }, { ...run, signal: stop.signal })).rejects.toThrow(

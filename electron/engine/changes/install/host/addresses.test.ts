@@ -23,7 +23,7 @@ function shell(lines: string, programs: readonly string[], reachedAt = '192.0.2.
 
 // The resolver reads 0x7f000101 as 127.0.1.1 and refuses a..b, both without asking a server.
 describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
-  it.for(['python3', 'perl'])('is resolved and bound by %s', (program) => {
+  it.for(['python3', 'perl'])('is resolved and test-bound with %s', (program) => {
     const tried = (address: string, reachedAt?: string) =>
       parseOwnAddressCheck(shell(ownAddressCheckScript(address), [program], reachedAt));
     expect(tried('0x7f000101')).toMatchObject({ state: 'local', resolved: '127.0.1.1' });
@@ -56,7 +56,7 @@ describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
     });
   });
 
-  it('is refused with the line of /etc/hosts that gives it', () => {
+  it('is refused if it resolves to loopback, naming the line of /etc/hosts', () => {
     const own = parseOwnAddressCheck(
       'reachedAt=192.0.2.11\nbind=bound 127.0.1.1\nhostsLine=2 127.0.1.1\nhostsLine=5 192.0.2.11\n',
     );
@@ -67,7 +67,7 @@ describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
     });
   });
 
-  it('is bad for a peer if its name is unknown or resolves to the peer itself', () => {
+  it('is unusable for a peer if the peer cannot resolve it, or resolves it to loopback', () => {
     const lines = resolvePeersScript(['0x7f000101', '0xc000020c', 'a..b', '127.0.0.1', '2001:db8::1']);
     expect(parseUnusableHostNames(shell(lines, ['timeout', 'getent']))).toEqual([
       { name: '0x7f000101', resolved: '127.0.1.1' },

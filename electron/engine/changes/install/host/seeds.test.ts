@@ -10,7 +10,7 @@ import { SeedSnapshots } from './seeds.ts';
 it.each([
   [0, 1],
   [12, 12],
-])('begins a cluster from a backup of slot %i at slot %i', async (slot, expected) => {
+])('a cluster restored from a backup at slot %i begins at slot %i', async (slot, expected) => {
   const clustersDir = mkdtempSync(join(tmpdir(), 'sy-seeds-'));
   onTestFinished(() => rmSync(clustersDir, { recursive: true }));
   const [clusterId, path] = ['c-00000001', join(clustersDir, 'a.backup')];

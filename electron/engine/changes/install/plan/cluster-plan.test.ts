@@ -120,12 +120,12 @@ describe('the plan of a cluster', () => {
     expect(plan([host(1), host(2, changed), host(3)]).refusals).toEqual([expect.stringMatching(reason)]);
   });
 
-  it('lets the unit give a node in the system place a privileged port', () => {
+  it('allows a privileged port in the system installation mode', () => {
     const planned = plan([host(1, { peerPort: 80 })], { place: 'system' });
     expect(planned.refusals.filter((one) => one.includes('port 80'))).toEqual([]);
   });
 
-  it('refuses one place under two names, a host named twice, and a taken name', () => {
+  it('refuses two hosts with the same machine and login, a host listed twice, and a name in use', () => {
     const twin = host(2, { place: host(1).place });
     expect(plan([host(1), twin, host(3)]).refusals).toEqual([expect.stringMatching(/same machine and the same login/)]);
     expect(plan([host(1), host(1)])).toMatchObject({
@@ -153,12 +153,12 @@ describe('the plan of a cluster', () => {
   });
 });
 
-describe('whether nodes stay up', () => {
+describe("a cluster plan's check that nodes keep running", () => {
   const withFirst = (changed: Partial<typeof gathered>, place: 'home' | 'system' = 'home') =>
     plan([host(1, { gathered: { ...gathered, ...changed } }), host(2), host(3)], { place });
   const killed = { life: { lingering: 'off', isKilledAtLogout: true } } as const;
 
-  it('refuses a home whose processes end at logout, unless the login can be made to linger', () => {
+  it('refuses a home installation whose processes end at logout, unless lingering can be enabled', () => {
     expect(withFirst(killed).refusals).toEqual([
       expect.stringMatching(/^alpha-1: .*KillUserProcesses.*enable-linger ops/),
     ]);

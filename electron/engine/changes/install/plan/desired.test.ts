@@ -12,7 +12,7 @@ const newcomer = { joined: { contacts: [before] }, members: [before] };
 describe.each([
   ['founder', founder],
   ['newcomer', newcomer],
-])('the file of a %s that names a moved member', (_, kind) => {
+])('the configuration file of a %s that names a member with a new address', (_, kind) => {
   const path = placeOf('home').node(nodeId).config;
   const planned = (nodeIds: string[], change: Partial<DesiredStateInput> = {}, damage = '') => {
     const host = new HostUnderTest();
@@ -21,7 +21,7 @@ describe.each([
     return planHost(desired('home', { ...kind, onHost, ...change }), host);
   };
 
-  it('stays when that member is removed, so nothing restarts', () => {
+  it('is unchanged when that member is removed, so nothing restarts', () => {
     expect(planned([nodeId])).toEqual([]);
   });
 
@@ -29,7 +29,7 @@ describe.each([
     expect(planned([nodeId, other.nodeId]).map(({ change }) => change)).toEqual(['update', 'restart']);
   });
 
-  it('loses the removed member with the next other change, or if it is damaged', () => {
+  it('drops the removed member at the next other change, or if the file is damaged', () => {
     const cluster = { ...desiredInput(placeOf('home')).cluster, heartbeatMs: 60 };
     for (const [update] of [planned([nodeId], { cluster }), planned([nodeId], {}, '}')])
       expect(update?.resource).toMatchObject({ path, content: expect.not.stringContaining(moved.address) });

@@ -94,7 +94,7 @@ test('findings that prevent the node refuse the plan, and other failed checks on
   });
 });
 
-test('a listener at another address is not in the way', () => {
+test('a listener on another IP address is no port conflict, but a wildcard is, or any listener for a host name', () => {
   expect(listenerOverlaps('127.0.0.1', '192.0.2.1')).toBe(false);
   expect(listenerOverlaps('::', '192.0.2.1')).toBe(true);
   expect(listenerOverlaps('127.0.0.1', 'db1.example')).toBe(true);

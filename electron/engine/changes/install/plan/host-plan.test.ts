@@ -29,7 +29,7 @@ function gone(
   };
 }
 
-describe.each(places)('a plan in the %s place', (place) => {
+describe.each(places)('a host plan in the %s installation mode', (place) => {
   it.each(dataFolders)(
     'installs everything on an empty host, and then has no steps left (data in %s)',
     (dataFolder) => {
@@ -95,7 +95,7 @@ describe.each(places)('a plan in the %s place', (place) => {
     expect(planHost(desired(place), host).map(({ change }) => change)).toEqual(['update', 'restart']);
   });
 
-  it('has systemd forget a node that failed before it was removed', () => {
+  it('clears the failed service state of a node that it removes', () => {
     const host = new HostUnderTest();
     const failed = { isRunning: false, hasProcess: false, hasFailed: true, needsReload: false };
     host.services.set(nodeId, { ...failed, startedAtUnixSeconds: null });
@@ -105,7 +105,7 @@ describe.each(places)('a plan in the %s place', (place) => {
     expect(planHost(resourcesToRemove(gone(place, host)), host)).toEqual([]);
   });
 
-  it('leaves what other nodes of the host use, and what was there before', () => {
+  it('removes a node without touching what other nodes on the host use', () => {
     const host = new HostUnderTest();
     host.carryOut(planHost(desired(place), host));
     const other = {
@@ -122,7 +122,7 @@ describe.each(places)('a plan in the %s place', (place) => {
     expect(leftoverPaths(gone(place, host), host)).toEqual([]);
   });
 
-  it('restarts a node whose configuration changes, and says so of one that was started before it did', () => {
+  it('restarts a node whose configuration changes, even if interrupted after writing the file', () => {
     const host = new HostUnderTest();
     host.carryOut(planHost(desired(place), host));
     const wanted = desired(place, { cluster: { ...clusterOf(), electionTimeoutMs: 500 } });
@@ -142,7 +142,7 @@ describe.each(places)('a plan in the %s place', (place) => {
     expect(planHost(wanted, host)).toEqual([]);
   });
 
-  it('shows keys as digests only', () => {
+  it('does not show the contents of private keys', () => {
     const host = new HostUnderTest();
     const shown = () => JSON.stringify(storedHostPlanOf({ hostId: 'h-aaaaaaaa', name: 'db1' }, of(host)));
     const of = (seen: HostUnderTest) => {
@@ -166,7 +166,7 @@ function clusterOf() {
   };
 }
 
-it('is undone by restoring only files and links to their previous state', () => {
+it('undoing a host plan restores only links and non-secret files to their previous state', () => {
   const host = new HostUnderTest();
   host.carryOut(planHost(desired('system'), host));
   const before = desired('system');
@@ -223,7 +223,7 @@ function fail(): never {
   throw new Error('there are steps');
 }
 
-describe('the start at boot', () => {
+describe('starting a node at boot', () => {
   const { unit, bootScript } = placeOf('home').node(nodeId);
   const lingerFile = '/var/lib/systemd/linger/ops';
   const loginWith = (life: Partial<LoginLifetime>) =>
@@ -237,11 +237,11 @@ describe('the start at boot', () => {
     [{ lingering: 'byPassword', hasCron: true }, [lingerFile, unit.path]],
     [{ lingering: 'needsPassword', hasCron: true }, ['the crontab', bootScript]],
     [{ lingering: 'needsPassword' }, []],
-  ])('of a new node with %o', ([life, targets]) => {
+  ])('is set up by systemd, by cron or not at all for a new node whose login has %o', ([life, targets]) => {
     expect(ofBoot(planHost(desired('home', loginWith(life)), new HostUnderTest()))).toEqual(targets);
   });
 
-  it('is added to a running node by cron, which needs no restart, or else by lingering', () => {
+  it('is added to a running node with cron, which needs no restart, or else with lingering', () => {
     const host = new HostUnderTest();
     host.carryOut(planHost(desired('home'), host));
     const plan = (life: Partial<LoginLifetime>) =>
@@ -255,7 +255,7 @@ describe('the start at boot', () => {
   });
 });
 
-describe('the system place', () => {
+describe('the system installation mode', () => {
   it('has an override for needrestart only where that is installed, without a restart, until the node is removed', () => {
     const host = new HostUnderTest();
     const overrides = () => [...host.entries.keys()].filter((path) => path.startsWith('/etc/needrestart/conf.d/'));

@@ -6,7 +6,7 @@ import { desired, desiredInput, HostUnderTest, nodeId, placeOf } from './host-un
 
 const seed: SeedFile = { slot: 12, sha256: 'c'.repeat(64), bytes: 1000, revisionBump: 0, isPlanted: false };
 
-it('keeps a seed that an earlier release has uploaded as root, if the node can read it', () => {
+it('a plan keeps an initial snapshot that an earlier release uploaded as root, if the node can read it', () => {
   const [host, resources, path] = [
     new HostUnderTest(),
     desired('system', { seed }),
@@ -22,7 +22,7 @@ it('keeps a seed that an earlier release has uploaded as root, if the node can r
   });
 });
 
-describe.each(['home', 'system'] as const)('a restored cluster in the %s place', (name) => {
+describe.each(['home', 'system'] as const)('a restored cluster in the %s installation mode', (name) => {
   const place = placeOf(name);
   const resourcesWith = (given: SeedFile | null) => desiredHostResources(desiredInput(place, { seed: given }));
   const seedIn = (given: SeedFile | null) =>
@@ -32,14 +32,14 @@ describe.each(['home', 'system'] as const)('a restored cluster in the %s place',
     return nodeConfigSchema.parse(JSON.parse((config?.kind === 'file' && config.content) || '')).seed;
   };
 
-  it('a node has the seed file until it has run', () => {
+  it('a node is sent the initial snapshot only until it has run', () => {
     const { stateDir, birth } = place.node('n-aaaaaaaa');
     expect(seedIn(seed)).toMatchObject({ path: `${stateDir}/seed.snapshot`, until: birth, digest: seed.sha256 });
     expect(seedIn({ ...seed, isPlanted: true })).toBeUndefined();
     expect(seedIn(null)).toBeUndefined();
   });
 
-  it("a node's configuration names its seed, also after the node has run", () => {
+  it("a node's configuration names its initial snapshot, also after the node has run", () => {
     for (const isPlanted of [false, true])
       expect(configuredIn({ ...seed, isPlanted })).toMatchObject({ slot: 12, sha256: seed.sha256 });
     expect(configuredIn(null)).toBeUndefined();

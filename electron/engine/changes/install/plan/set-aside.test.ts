@@ -5,7 +5,7 @@ import { planHost, targetOfStep } from './host-plan.ts';
 import { desiredInput, HostUnderTest, homePath, nodeId, placeOf } from './host-under-test.ts';
 import { findInstallObstacle } from './obstacles.ts';
 
-describe.each(['home', 'system'] as const)('a new generation in the %s place', (name) => {
+describe.each(['home', 'system'] as const)('the plan for a new generation in the %s installation mode', (name) => {
   const place = placeOf(name);
   const node = place.node(nodeId);
   const wanted = (number: number) => {
@@ -34,7 +34,7 @@ describe.each(['home', 'system'] as const)('a new generation in the %s place', (
       observed,
     });
 
-  it('sends the seed, sets the data aside, and only then configures and starts the node', () => {
+  it('sends the snapshot, sets the old data aside, and only then configures and starts the node', () => {
     const steps = planHost(wanted(2), run(new HostUnderTest(), 1));
     expect(steps.map((step) => [step.change, targetOfStep(step)])).toEqual([
       ['create', `${node.stateDir}/seed.snapshot`],
@@ -52,20 +52,20 @@ describe.each(['home', 'system'] as const)('a new generation in the %s place', (
     expect(setAsideTo(host, 2)).toEqual([]);
   });
 
-  it('names the folder after the last generation in which the node has run', () => {
+  it('names the set-aside directory after the last generation in which the node has run', () => {
     expect(setAsideTo(run(new HostUnderTest(), 1), 4)).toEqual([`${node.dataDir}/generation-1`]);
     expect(setAsideTo(run(run(new HostUnderTest(), 1), 3), 4)).toEqual([`${node.dataDir}/generation-3`]);
     expect(setAsideTo(new HostUnderTest(), 2)).toEqual([]);
   });
 
-  it('a new generation is not blocked by a damaged configuration, which blocks any other plan', () => {
+  it('is not blocked by a damaged configuration, which blocks any other plan', () => {
     const host = run(new HostUnderTest(), 1);
     host.contents.set(node.config, '{"damaged');
     expect(obstacle(host, 1)?.kind).toBe('foreignData');
     expect(obstacle(host, 2)).toBeNull();
   });
 
-  it('a console that knows only an earlier generation is refused', () => {
+  it('is refused if the node has already run in a later generation', () => {
     expect(obstacle(run(run(new HostUnderTest(), 1), 3), 2)?.message).toContain('in generation 3');
   });
 });

@@ -15,17 +15,17 @@ function settings(text: string, name: string): string[] {
   return text.split('\n').flatMap((line) => (line.startsWith(`${name}=`) ? [line.slice(name.length + 1)] : []));
 }
 
-it('the unit starts the node through its runtime and release links', () => {
+it('the systemd unit starts the node through its runtime and release links', () => {
   const dir = `/opt/synod/nodes/${nodeId}`;
   const command = `${dir}/runtime/node ${dir}/release/synod-node.cjs run --config /etc/synod/nodes/${nodeId}/config.json`;
   expect(settings(nodeUnitText(systemNode()), 'ExecStart')).toEqual([command]);
 });
 
-it('the unit does not restart a node whose exit status says that a restart cannot help', () => {
+it('the systemd unit does not restart a node whose exit status says that a restart cannot help', () => {
   expect(settings(nodeUnitText(systemNode()), 'RestartPreventExitStatus')).toEqual(['2 5 8 14 16']);
 });
 
-it('lets a node write to its state and its data, and waits for the disk they are on', () => {
+it('the systemd unit lets a node write to its state and data directories, and waits for their mounts', () => {
   const own = nodeUnitText(systemNode());
   expect(settings(own, 'ReadWritePaths')).toEqual([`/var/lib/synod/${nodeId}`]);
   const chosen = nodeUnitText(systemNode({ dataDir: dataDirUnder('/srv/fast disk', nodeId) }));
@@ -34,14 +34,14 @@ it('lets a node write to its state and its data, and waits for the disk they are
   expect(settings(chosen, 'RequiresMountsFor')[0]).toContain(data);
 });
 
-it('gives the one capability that low ports need, and only where they are asked for', () => {
+it('the systemd unit grants CAP_NET_BIND_SERVICE only for a privileged port, and no other capability', () => {
   expect(settings(nodeUnitText(systemNode()), 'CapabilityBoundingSet')).toEqual(['']);
   const low = nodeUnitText(systemNode({ clientPort: 379 }));
   expect(settings(low, 'CapabilityBoundingSet')).toEqual(['CAP_NET_BIND_SERVICE']);
   expect(settings(low, 'AmbientCapabilities')).toEqual(['CAP_NET_BIND_SERVICE']);
 });
 
-it('the unit escapes paths so that systemd does not expand them', () => {
+it('the systemd unit escapes paths so that systemd does not expand them', () => {
   const place = hostPaths('home', '/home/50% $off "x"').node(nodeId);
   const [command] = settings(nodeUnitText(systemNode({ place })), 'ExecStart');
   expect(command).toContain(`/usr/bin/env "/home/50%% $$off \\"x\\"/.synod/nodes/${nodeId}/runtime/node"`);

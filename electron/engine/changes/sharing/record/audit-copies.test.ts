@@ -6,7 +6,7 @@ import { AuditLog } from '../../../state/audit/audit.ts';
 import type { ApplyContext } from '../../install/host/context.ts';
 import { AuditLogReplicator } from './audit-copies.ts';
 
-it('reports no gap to a call that a host has answered, although a later call gets no answer', async () => {
+it('an audit log read that a host has answered reports no gap, even if a later read gets no answer', async () => {
   const store = storeWithCluster(() => NOW);
   const reads: PromiseWithResolvers<unknown>[] = [];
   const read = () => {

@@ -30,7 +30,7 @@ import { lockFileLines, parseOperationLockOwner } from './lock-file.ts';
 
 const run = promisify(execFile);
 
-describe.skipIf(process.platform !== 'linux')('lock and record on a host', () => {
+describe.skipIf(process.platform !== 'linux')('the operation lock and the cluster record on a host', () => {
   let home: string;
   beforeEach(() => {
     home = mkdtempSync(join(tmpdir(), 'sy-lock-'));

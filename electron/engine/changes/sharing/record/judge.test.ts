@@ -101,7 +101,7 @@ describe('the cluster record on the hosts', () => {
     }
   };
 
-  it('is refused if it is a rival with the same number, unless an adoption has dismissed it', () => {
+  it('blocks a change if a different one has the same sequence number, unless an adoption dismissed it', () => {
     const [own = '', rival = '', unseen = ''] = ['a', 'b', 'c'].map((who) =>
       signClusterRecord(record(4, { who }), authority),
     );
@@ -196,7 +196,7 @@ describe('the cluster record on the hosts', () => {
     });
   });
 
-  it('tells who holds the lock, since when, for how long, and what to do', () => {
+  it('yields a lock error that names the holder, the start, the remaining time and the next step', () => {
     const owner = { who: 'ops@laptop', consoleId: 'k-1', operationId: 'o-1', title: 'Apply to orders', sinceUnixMs: 0 };
     const kept = { lock: 'held', leftSeconds: 42, owner, recordText: null } as const;
     expect(lockedByOtherError({ host: 'db1', kept }, cluster).failure).toMatchObject({

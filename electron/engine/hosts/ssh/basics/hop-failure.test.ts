@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { jumpHostError } from './hop-failure.ts';
 import { SshError } from './ssh-error.ts';
 
-it('recommends another SSH client for the host of the fleet, but not another user, when its jump host refuses the login', () => {
+it('if a jump host refuses the login, the advice is OpenSSH for the target host, and not another user', () => {
   const atJumpHost = new SshError({
     kind: 'authFailed',
     host: 'bastion',

@@ -25,8 +25,8 @@ function hashed(name: string): string {
   return `|1|${salt.toString('base64')}|${createHmac('sha1', salt).update(name).digest('base64')}`;
 }
 
-describe('known_hosts', () => {
-  it('knows a plain name whatever its case, and nobody else', () => {
+describe('the known_hosts check', () => {
+  it('matches a plain host name in any case, and no other host', () => {
     expect(judge(`db1.example,10.0.0.1 ${first.line} comment\n`, first)).toBe('known');
     expect(judge(`db1.example ${first.line}`, first, { address: '10.0.0.1', port: 22 })).toBe('unknown');
     expect(judge('', first)).toBe('unknown');
@@ -38,7 +38,7 @@ describe('known_hosts', () => {
     expect(judge(file, first)).toBe('unknown');
   });
 
-  it('knows a host on another port by the key of the bare name, and asks about any other key', () => {
+  it('accepts the key of the bare name on another port, where any other key is unknown, not changed', () => {
     const place = { address: 'db1.example', port: 2222 };
     expect(judge(`db1.example ${first.line}\n`, first, place)).toBe('known');
     expect(judge(`db1.example ${first.line}\n`, second, place)).toBe('unknown');
@@ -52,7 +52,7 @@ describe('known_hosts', () => {
     expect(judge(`10.0.0.7 ${first.line}`, first, place)).toBe('unknown');
   });
 
-  it('says which line of which file speaks against a key', () => {
+  it('names the file and line that conflict with a changed key', () => {
     const lines = [
       ...parseKnownHosts(`# own\nother ${first.line}\n`, '/own'),
       ...parseKnownHosts(`db1.example ${ecdsa.line}\ndb1.example ${first.line}\n`, '/user'),
@@ -82,7 +82,7 @@ describe('known_hosts', () => {
     expect(judge(`db1.example ${first.line}`, ecdsa)).toBe('changed');
   });
 
-  it('knows a host by any of its keys and says their types', () => {
+  it("accepts any of a host's keys, and lists their types", () => {
     const file = `db1.example ${first.line}\ndb1.example ${ecdsa.line}\n`;
     expect([judge(file, first), judge(file, ecdsa), judge(file, second)]).toEqual(['known', 'known', 'changed']);
     const types = knownKeyTypes(parseKnownHosts(file), { address: 'db1.example', port: 22 });
@@ -94,7 +94,7 @@ describe('known_hosts', () => {
     expect(judge(`@revoked * ${second.line}\n`, first)).toBe('unknown');
   });
 
-  it('leaves out comments, authorities and lines that are not keys', () => {
+  it('ignores comments, @cert-authority lines and invalid keys', () => {
     const file = `# db1.example ${first.line}\n@cert-authority *.example ${first.line}\ndb1.example ssh-rsa ${first.line.split(' ')[1]}\n\nx`;
     expect(judge(file, first)).toBe('unknown');
   });

@@ -5,13 +5,13 @@ import { OUTPUT_MARKER, streamAfterMarker, outputAfterMarker } from './own-outpu
 
 const greeting = 'Welcome to db1\nno line feed at its end';
 
-it('leaves out what start files print, and nothing of the command', () => {
+it("a command's output excludes what shell startup files print, and is otherwise complete", () => {
   const own = `one\n${OUTPUT_MARKER}\ntwo`;
   expect(outputAfterMarker(Buffer.from(`${greeting}${OUTPUT_MARKER}\n${own}`)).toString()).toBe(own);
   expect(outputAfterMarker(Buffer.from(greeting)).toString()).toBe(greeting);
 });
 
-it('does so with a stream, however it is cut into pieces', async () => {
+it("a command's output stream excludes what shell startup files print, however it is chunked", async () => {
   const whole = Buffer.from(`${greeting}${OUTPUT_MARKER}\n{"kind":"hello"}\nmore`);
   for (const bytes of [1, 7, whole.length]) {
     const source = new PassThrough();
@@ -21,7 +21,7 @@ it('does so with a stream, however it is cut into pieces', async () => {
   }
 });
 
-it('ends with a source that is cut off, and lets go of it when nobody reads any more', async () => {
+it("a command's output stream ends if its source is cut off, and closes the source when destroyed", async () => {
   const lost = new PassThrough();
   lost.write(`${OUTPUT_MARKER}\nhalf`);
   setImmediate(() => lost.destroy());

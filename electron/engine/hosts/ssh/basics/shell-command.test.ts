@@ -24,8 +24,8 @@ const nasty = [
   'a;b|c&d>e',
 ];
 
-describe('shell commands', () => {
-  it('gives every word to a real shell unchanged, alone and nested', () => {
+describe('shell quoting', () => {
+  it('passes every word to a real shell unchanged', () => {
     for (const word of nasty) {
       const command = sh`printf %s ${word}`;
       expect(execFileSync('/bin/sh', ['-c', command], { encoding: 'utf8' })).toBe(word);
@@ -33,7 +33,7 @@ describe('shell commands', () => {
   });
 
   const logins = ['/bin/sh', '/bin/bash', '/usr/bin/zsh', '/usr/bin/tcsh', '/usr/bin/fish'].filter(existsSync);
-  it.each(logins)('runs them unchanged for a login whose shell is %s', (login) => {
+  it.each(logins)('passes commands unchanged through the login shell %s', (login) => {
     for (const word of nasty) {
       const output = execFileSync(login, ['-c', wrapForLoginShell(sh`printf %s ${word}`)]);
       expect(outputAfterMarker(output).toString('utf8')).toBe(word);
@@ -44,7 +44,7 @@ describe('shell commands', () => {
     ).toBe('!2\n');
   });
 
-  it('gives the login shell nothing to read that csh or fish would change', () => {
+  it('produces no characters that csh or fish would interpret', () => {
     for (const word of nasty) {
       const quoted = wrapForLoginShell(sh`printf %s ${word}`).split("'");
       expect(quoted.length % 2).toBe(1);
@@ -53,17 +53,17 @@ describe('shell commands', () => {
     }
   });
 
-  it('keeps arrays as one word an element', () => {
+  it('passes each element of an array as one word', () => {
     const output = execFileSync('/bin/sh', ['-c', sh`printf '<%s>' ${nasty}`], { encoding: 'utf8' });
     expect(output).toBe(nasty.map((word) => `<${word}>`).join(''));
   });
 
-  it('takes fragments as code and nothing else', () => {
+  it('inserts a ShellFragment as code, and quotes every other value', () => {
     const fragment = new ShellFragment(sh`echo ${'a b'}`);
     expect(sh`${fragment}; echo ${'; rm -rf /'}`).toBe("echo 'a b'; echo '; rm -rf /'");
   });
 
-  it('refuses what a shell cannot carry', () => {
+  it('throws for a NUL character', () => {
     expect(() => shellQuote('a\0b')).toThrow(TypeError);
     expect(() => sh`a\0b`).toThrow(TypeError);
   });

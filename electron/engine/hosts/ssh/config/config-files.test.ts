@@ -17,7 +17,7 @@ function worldWith(config: string | Buffer, overrides: Partial<SshConfigEnvironm
   return localSshConfigEnvironment({ home, files: [{ path, kind: 'user' }], ...overrides });
 }
 
-it('reads a configuration and its included file in different encodings', async () => {
+it('an SSH configuration and its included file may have different encodings', async () => {
   writeFileSync(join(home, '.ssh/more'), Buffer.from('# B\xfcro\rHost db2\r  User j\xf6rg\r', 'latin1'));
   const world = worldWith(
     Buffer.from('\ufeffInclude %d/.ssh/more\r\nHost db1\r\n\u00a0\u00a0Port 2201\r\n', 'utf16le'),
@@ -27,13 +27,13 @@ it('reads a configuration and its included file in different encodings', async (
   expect(await resolveSshSettings('db2', {}, world)).toMatchObject({ user: 'jörg' });
 });
 
-it('refuses a value in an unknown encoding, but not a comment', async () => {
+it('an SSH configuration is refused for a value in an unknown encoding, but not for a comment', async () => {
   const world = worldWith(Buffer.from('Host a # \xcf\xf0\xe8\nHost b\n User \xcf\xf0\xe8\n', 'latin1'));
   await resolveSshSettings('a', {}, world);
   await expect(resolveSshSettings('b', {}, world)).rejects.toThrow('config line 3: the text is not in UTF-8');
 });
 
-it('refuses a file with too many lines', async () => {
+it('an SSH configuration with more than 200,000 lines is refused', async () => {
   const hostOnLine = (number: number) => worldWith(`${'\n'.repeat(number - 1)}Host db1\n`);
   expect((await sshConfigSnapshotOf(hostOnLine(200_000))).aliases).toEqual(['db1']);
   expect(await sshConfigSnapshotOf(hostOnLine(200_001)).catch(failureOf)).toMatchObject({
@@ -42,7 +42,7 @@ it('refuses a file with too many lines', async () => {
   });
 });
 
-it('warns of a word that is no keyword, unless IgnoreUnknown names it', async () => {
+it('an unknown SSH configuration keyword gives a warning, unless IgnoreUnknown names it', async () => {
   const world = worldWith('IgnoreUnknown My*\nHost db1\n Username ops\n ForwardAgent yes\n MyOwn 1\nHost db2\n');
   expect((await resolveSshSettings('db1', {}, world)).unknownKeywords).toEqual([
     `${path} line 3: "Username" is not an ssh_config keyword, so the line is ignored`,
@@ -50,7 +50,7 @@ it('warns of a word that is no keyword, unless IgnoreUnknown names it', async ()
   expect((await resolveSshSettings('db2', {}, world)).unknownKeywords).toEqual([]);
 });
 
-it('includes the file that a token of the host names, and goes on in the block around it', async () => {
+it("an Include with %n reads the host's file, and then continues in the enclosing Host block", async () => {
   writeFileSync(join(home, '.ssh/db1.conf'), 'User ops\nHost other\n Port 1\n');
   const world = worldWith('Host db*\n Include %n.conf\n Port 2201\n');
   expect(await resolveSshSettings('db1', {}, world)).toMatchObject({ user: 'ops', port: 2201 });

@@ -23,7 +23,7 @@ it.each([
   ['~/.ssh/id_ed25519', '/home/kim/.ssh/id_ed25519'],
   ['~ops/key', '/srv/ops/key'],
   ['/keys/~/key', '/keys/~/key'],
-])('the key %s is the file that ssh reads, by either transport', async (typed, path) => {
+])('the key path %s expands to the same file for both SSH transports', async (typed, path) => {
   const target = await targetOf({ auth: { kind: 'key', path: typed }, transport: 'openssh' });
   expect(target.auth).toMatchObject([{ kind: 'key', path }]);
   expect(target.openSsh?.auth).toEqual({ kind: 'key', path });

@@ -24,20 +24,20 @@ describe.each(Object.entries(pairs))('an %s key in PKCS #8', (_type, { privateKe
     return isSame && key.verify('data', key.sign('data'));
   };
 
-  it('is read, also as people and tools leave it in files', () => {
+  it('is read, also with CRLF line endings or leading bag attributes', () => {
     expect(signs(plain)).toBe(true);
     expect(signs(plain.replaceAll('\n', '\r\n'))).toBe(true);
     expect(signs(`Bag Attributes\n    friendlyName: cloud\n${plain}`)).toBe(true);
   });
 
-  it('opens with its passphrase alone', () => {
+  it('opens only with the right passphrase if it is encrypted', () => {
     expect(signs(locked)).toBe('locked');
     expect(signs(locked, 'wrong')).toBe('locked');
     expect(signs(locked, 'secret')).toBe(true);
   });
 });
 
-it('tells what is no private key', () => {
+it('a public key or a malformed PEM is reported as an unusable private key', () => {
   const { public: text } = generateSshKeyPair();
   expect(openPrivateKey(Buffer.from(text)).kind).toBe('unusable');
   expect(openPrivateKey(Buffer.from('-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n')).kind).toBe(
@@ -45,7 +45,7 @@ it('tells what is no private key', () => {
   );
 });
 
-it("opens OpenSSH's format as Windows saves it, or indented", () => {
+it('an OpenSSH private key opens with a byte order mark, CRLF, UTF-16 or indentation', () => {
   const { private: text } = generateSshKeyPair();
   const windows = `\ufeff${text.replaceAll('\n', '\r\n')}`;
   for (const file of [

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { parseAskpassQuestion } from './askpass.ts';
 
 // Questions in the words of OpenSSH 9.2p1.
-describe('a question of ssh', () => {
+describe('the askpass parser', () => {
   it.each([
     ["Enter passphrase for key '/home/ops/.ssh/id_ed25519': ", '', 'passphrase', '/home/ops/.ssh/id_ed25519'],
     ["ops@db1's password: ", '', 'password', 'ops@db1'],
@@ -21,7 +21,7 @@ describe('a question of ssh', () => {
     ],
     ['Are you sure you want to continue connecting (yes/no/[fingerprint])? ', '', 'confirmation', undefined],
     ['Allow it?', 'confirm', 'confirmation', undefined],
-  ])('%s', (text, hint, kind, about) => {
+  ])('classifies the ssh prompt %s', (text, hint, kind, about) => {
     const question = parseAskpassQuestion(text, hint);
     const { keyPath, login, text: said } = question as Record<string, string | null | undefined>;
     expect([question.kind, keyPath ?? said ?? login ?? undefined]).toEqual([kind, about]);

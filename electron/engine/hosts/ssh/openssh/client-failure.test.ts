@@ -15,7 +15,7 @@ const targetWith = (auth: AuthChoice): SshTarget => ({
   openSsh: { alias: 'db1', configPaths: [], auth, secrets },
 });
 
-it('takes a warning about the configuration for no cause', () => {
+it('an OpenSSH warning about the configuration is not reported as the cause of a failure', () => {
   const warning = '/etc/ssh/ssh_config line 53: Unsupported option "gssapiauthentication"\n';
   const kindOf = (said: string) => openSshClientError(targetWith({ kind: 'default' }), said).kind;
   expect(kindOf(`${warning}ssh: connect to host 192.0.2.11 port 22: Connection refused\n`)).toBe('refused');
@@ -23,7 +23,7 @@ it('takes a warning about the configuration for no cause', () => {
   expect(kindOf('/etc/ssh/ssh_config line 3: Bad port number.\n')).toBe('badConfiguration');
 });
 
-it('a refused login is put right where it was wrong: the password, or the key', () => {
+it('the advice for a refused login names the password or the key, whichever was used', () => {
   const said = 'ops@192.0.2.11: Permission denied (publickey,password).\n';
   const nextStep = (auth: AuthChoice) => openSshClientError(targetWith(auth), said).nextStep;
   expect(nextStep({ kind: 'password' })).toMatch(/^Check the user name and the password/);

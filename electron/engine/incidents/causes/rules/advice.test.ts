@@ -10,7 +10,7 @@ const steps = () =>
     .todo.map(({ nextStep }) => nextStep)
     .join('\n');
 
-test.each([0, 1])('two clients that leak each get a step, at %i refusals per second', (overloadedCalls) => {
+test.each([0, 1])('two leaking clients each get their own advice, at %i refusals per second', (overloadedCalls) => {
   suffer([2], { overloadedCalls });
   facts.toUnixMs = at(35);
   const held = { address: '10.0.0.7', user: null, connections: 1, watches: 9e4, leases: 9e4, bufferedBytes: 0 };
@@ -25,12 +25,12 @@ test.each([0, 1])('two clients that leak each get a step, at %i refusals per sec
   expect(explainIncident(facts).effect !== null).toBe(overloadedCalls > 0);
 });
 
-test('two kinds of refusal each get a step', () => {
+test('authentication failures and permission denials each get their own advice', () => {
   suffer([2], { unauthenticatedCalls: 1, deniedCalls: 1 });
   expect(steps()).toMatch(/password.*\n.*permission/);
 });
 
-test('a client with a revoked certificate needs a new certificate', () => {
+test('the advice for a client with a revoked certificate is to issue a new one', () => {
   suffer([2], { revokedHandshakes: 1 });
   expect(steps()).toContain('issue a new certificate');
 });
@@ -52,7 +52,7 @@ test.each([
   expect(explainIncident(facts).causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(kinds);
 });
 
-test('nodes that are starved of CPU together share one step', () => {
+test('nodes that are starved of CPU together share one piece of advice', () => {
   suffer([1, 2, 3], { commitP99Ms: 1500, lateMs: 700, cpuWaitMs: 700, longestPauseMs: 200 });
   expect(steps()).toMatch(/^Raise any CPU limit on node-1, node-2 and node-3 .* on db1, db2 and db3\.$/);
 });

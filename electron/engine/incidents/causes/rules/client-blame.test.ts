@@ -74,7 +74,7 @@ test.each([
   expect(advised()).toEqual(expected);
 });
 
-test('lease grants are load, and an application at several addresses is named as one', () => {
+test('a flood of lease grants counts as load, and an application at several addresses is named as one client', () => {
   suffer([2], { okCalls: 6883, callP99Ms: 150 });
   record(
     30,
@@ -95,7 +95,7 @@ test('a client that has always been busy is not blamed for a rise', () => {
 test.each([
   [5, 'limitClient writer at 10.0.0.7 1'],
   [5000, 'limitClient leaky at 10.0.0.7 0'],
-])('a flood of events to %i watches ends with %s', (watches, expected) => {
+])('a flood of events to %i watches gets the advice %s', (watches, expected) => {
   suffer([2], { sentBytes: 40e6, commitP99Ms: 150 });
   const writer = sent('writer', 'KV/Put', { calls: { ok: 100 }, receivedBytes: 400e6 / watches });
   record(30, [writer, sent('leaky', 'Watch/Watch', { sentBytes: 400e6 })], holds({ watches }));
@@ -144,7 +144,7 @@ test.each([
   ['often at the newest revision', { count: 20, revision: 1030 }, 'historyCompacted', 'janitor at 10.0.0.7 0'],
   ['often at an old revision', { count: 20, revision: 700 }, 'requestRefused', 'api at 10.0.0.7 1'],
   ['once', { count: 1, revision: 1030 }, 'requestRefused', 'api at 10.0.0.7 1'],
-])('watches fail beside a client that compacts %s', (_, compacted, cause, limit) => {
+])('failing watches get the right cause if another client compacts %s', (_, compacted, cause, limit) => {
   for (const [second, sample] of node(2).samples.entries()) sample.revision = 1000 + second;
   suffer([2], { rejectedCalls: 90 });
   record(30, [sent('api', 'Watch/Watch', { calls: { rejected: 900 } })]);
@@ -288,7 +288,7 @@ test.each([
   ['revokes abandoned leases and loses its own', [revoked, revoked, { ...lost, ...client('batch') }], []],
   ['revokes only two leases', [revoked, lost], []],
   ['takes a lock repeatedly', [held(7), held(9)], []],
-])('advice about a client that %s', (_, conflicts, expected) => {
+])('a limit is advised only for harmful lease conflicts: a client that %s', (_, conflicts, expected) => {
   for (const [index, conflict] of conflicts.entries()) {
     record(30 + 10 * index, []);
     node(2).traffic![index]!.conflicts = [conflict];
@@ -298,7 +298,7 @@ test.each([
   expect(JSON.stringify(redactedFacts(facts))).not.toContain('batch');
 });
 
-test('a client that keeps a lock for which others give up is named, but may be a primary', () => {
+test('a lock that others give up waiting for is a cause, but its holder is not limited, as it may be a primary', () => {
   for (const index of [0, 1]) {
     record(30 + 10 * index, []);
     node(2).traffic![index]!.conflicts = [held(7)];
@@ -313,7 +313,7 @@ test.each([
   ['most disks stall', [1, 3], { longestSyncMs: 3000 }, false],
   ['most disks are slow', [1, 3], { fsyncP50Ms: 300 }, false],
   ['the leader cannot commit', [1], { stalledMs: 3000 }, false],
-])('blame for large pending requests while %s', (_, among, figures, isBlamed) => {
+])('large pending requests are blamed on a client only without a stall: %s', (_, among, figures, isBlamed) => {
   suffer(among, figures);
   record(30, [], holds({ bufferedBytes: 9e7, excessive: ['bufferedBytes'] }));
   expect(advised()).toEqual(isBlamed ? ['limitClient leaky at 10.0.0.7 0'] : []);
@@ -323,7 +323,7 @@ test.each([
 test.each([
   ['after', 23, 'slowDisk 2', []],
   ['before', 18, 'clientsLoad', ['limitClient shop at 10.0.0.7 1']],
-])('large requests that begin %s a disk stall', (_, from, cause, expected) => {
+])('large requests are blamed only if they come first: they begin %s a disk stall', (_, from, cause, expected) => {
   for (const [second, sample] of node(2).samples.slice(21, 31).entries()) sample.longestSyncMs = 1000 * (second + 1);
   for (const sample of node(2).samples.slice(from, 32))
     Object.assign(sample, { receivedBytes: 3e7, callP99Ms: 2000, overloadedCalls: 90 });
@@ -352,7 +352,7 @@ test.each([
   ['stay full after its burst', 'leaky', [30, 40, 50], 'clientHoarding'],
   ['drain after its burst', 'leaky', [30], 'clientsLoad'],
   ["stay full after another client's burst", 'api', [30, 40, 50], 'clientsLoad'],
-])("a client's buffers %s", (_, sender, seconds, cause) => {
+])('a client is blamed for hoarding only if its own burst lingers: buffers %s', (_, sender, seconds, cause) => {
   suffer([2], { okCalls: 4000, commitP99Ms: 120 });
   const burst = [sent(sender, 'Watch/Watch', { calls: { ok: 40_000 } })];
   for (const second of seconds)
@@ -360,7 +360,7 @@ test.each([
   expect(explainIncident(facts).causes.filter(({ explains }) => explains)).toMatchObject([{ cause }]);
 });
 
-test.each(['ok', 'unauthenticated'])('a flood of logins that end as %s', (outcome) => {
+test.each(['ok', 'unauthenticated'])('a flood of logins that end as %s gets advice to reuse the token', (outcome) => {
   suffer([2], { overloadedCalls: 90 });
   record(30, [sent('api', 'Auth/Authenticate', { calls: { overloaded: 900, [outcome]: 100 } })]);
   const step = explainIncident(facts).causes[0]?.nextStep;
@@ -368,7 +368,7 @@ test.each(['ok', 'unauthenticated'])('a flood of logins that end as %s', (outcom
   expect(step?.includes('password')).toBe(outcome !== 'ok');
 });
 
-test('a Kubernetes API server is sent to its own priority and fairness, and is not limited', () => {
+test('the advice for a Kubernetes API server is API Priority and Fairness, not a client limit', () => {
   suffer([2], { overloadedCalls: 90 });
   record(30, [sent('leaky', 'KV/Txn', { calls: { overloaded: 900 } })], holds({ isKubernetes: true }));
   expect(explainIncident(facts).causes[0]?.nextStep).toContain('API Priority and Fairness');

@@ -43,18 +43,18 @@ function called(calls: CallCounts, more: { sentBytes?: number; refusedHandshakes
 }
 const WHO = 'api at 10.0.0.7 with KV/Range under "/registry/pods/"';
 
-test('a full quota refuses puts, which is neither a stop nor a lack of memory', () => {
+test('a full quota is reported as refused puts, not as stopped writes or a lack of memory', () => {
   suffer(slots, { isMemoryShort: 1, failedWrites: 10, decidedUpTo: 600 });
   expect(named()).toEqual(['quotaReached']);
   expect(sentence()).toBe('Puts were refused for 10 s from 14:02:20: the keys and their history filled the quota.');
 });
 
-test('a host that can spare less than the others is named for its quota', () => {
+test('a full quota on only one node names that node', () => {
   suffer([2], { isMemoryShort: 1 });
   expect(named()).toEqual(['quotaReached 2']);
 });
 
-test('an activated alarm counts for more than a slow commit, also if it was raised long before', () => {
+test('an activated alarm ranks above a slow commit, also if it was raised long before', () => {
   const event = (kind: string, second: number, isOver: boolean) =>
     ({ atUnixMs: at(second), kind, text: '', alarm: { kind: 'activated', isOver } }) as const;
   Object.assign(node(1).samples[22] ?? {}, { commitP99Ms: 123 });
@@ -64,7 +64,7 @@ test('an activated alarm counts for more than a slow commit, also if it was rais
   expect(sentence()).toMatch(/^Puts were refused for at least 5 min 45 s from .* until now/);
 });
 
-test('huge reads at one node that slow the writes at another are a load, with its client and prefix', () => {
+test('huge reads at one node that slow writes at another are reported as load, with client and prefix', () => {
   suffer([2], { writes: 0, commitP99Ms: null, reads: 2, sentBytes: 40 * 2 ** 20, longestPauseMs: 400, cpuRunMs: 850 });
   suffer([1], { commitP99Ms: 583 });
   called({ ok: 20 }, { sentBytes: 400 * 2 ** 20 });
@@ -80,7 +80,7 @@ test('reads that are costly although their answers are small are a load, but not
   expect(named()).toEqual(['snapshot']);
 });
 
-test('authentication that turns every client away', () => {
+test('authentication that refuses every client is reported as the reason that no client was served', () => {
   suffer(slots, { servedClients: 0 });
   suffer([2], { unauthenticatedCalls: 9 });
   called({ unauthenticated: 90 });
@@ -90,7 +90,7 @@ test('authentication that turns every client away', () => {
   );
 });
 
-test('a request that is refused again and again among served ones, but not one that is refused twice', () => {
+test('a request that is refused repeatedly among served ones is a cause, but one refused twice is not', () => {
   for (const second of [22, 23]) Object.assign(node(2).samples[second] ?? {}, { overloadedCalls: 1 });
   expect(named()).toEqual([]);
   suffer([2], { overloadedCalls: 7 });
@@ -99,7 +99,7 @@ test('a request that is refused again and again among served ones, but not one t
   expect(sentence()).toMatch(/^Some requests failed .*refused 70 times with KV\/Range under "\/registry\/pods\/"/);
 });
 
-test('refusals are not all put down to a method that had only some of them', () => {
+test('refusals are not all attributed to a method that had only some of them', () => {
   suffer([2], { overloadedCalls: 7 });
   called({ overloaded: 70 });
   for (const traffic of node(2).traffic ?? [])
@@ -107,7 +107,7 @@ test('refusals are not all put down to a method that had only some of them', () 
   expect(sentence()).toMatch(/refused 70 times \(/);
 });
 
-test('a snapshot that finds no space has a full disk for its cause', () => {
+test('a snapshot that fails with ENOSPC is attributed to a full disk', () => {
   const alarm = { kind: 'snapshotFailed', isOver: false } as const;
   node(2).events = [{ atUnixMs: at(20), kind: 'alarm', text: '', alarm, systemError: { code: 'ENOSPC' } }];
   expect(named()).toEqual(['diskFull 2']);
@@ -124,7 +124,7 @@ test('rejected calls count only if one client repeats them for some time', () =>
   expect(named()).toEqual([]);
 });
 
-test('the node that serves a load waits for CPUs because of it, unlike one that serves none', () => {
+test('a node that waits for CPUs while it serves a load is not called starved, but one without load is', () => {
   const starved = { lateMs: 900, cpuWaitMs: 600, cpuRunMs: 400, longestPauseMs: 150 };
   suffer([2], { ...starved, reads: 2, sentBytes: 40 * 2 ** 20 });
   expect(named()).toEqual(['clientsLoad']);
@@ -141,7 +141,7 @@ test('a blocked client port names its node, unless another peer gets through or 
   expect(named()).toEqual(['linkCut 2']);
 });
 
-test('probes without an answer blame the port only if they do not wait in the node', () => {
+test('unanswered probes are blamed on the client port only if no requests are pending in the node', () => {
   hear(2, probed('unanswered'));
   for (const sample of node(2).samples) sample.pendingRequests = 2;
   expect(named()).toEqual([]);
@@ -157,7 +157,7 @@ test('a stalled disk explains refused probes, but not dropped connections', () =
   expect(named()).toEqual(['clientPortBlocked 2', 'slowDisk 2']);
 });
 
-test('ports that only the console could not reach blame no host, and are not told twice', () => {
+test('ports that only the console could not reach are blamed on no host, and are not reported twice', () => {
   const isRuledOut = () => explainIncident(facts).ruledOut.some(({ cause }) => cause === 'clientPortBlocked');
   const broken = (from: number, to: number) =>
     [1, 2].map((memberSlot) => ({ memberSlot, state: 'dropped' as const, fromUnixMs: at(from), toUnixMs: at(to) }));
@@ -192,7 +192,7 @@ test('a blocked port points to the fault that began with it, and to no older one
   expect(adviceWith(2)).toContain('firewall');
 });
 
-test('all client ports blocked', () => {
+test('if all client ports are blocked, the post-mortem says that clients could not connect to those nodes', () => {
   for (const slot of slots) hear(slot, probed('rejected'));
   expect(sentence()).toMatch(
     /^Clients could not connect for 13 s from 14:02:17: node-1 on db1, node-2 on db2 and node-3 on db3 were cut off/,
@@ -215,13 +215,13 @@ test('expired certificates are the cause although the probes found them later th
   expect(named()).toEqual(['certificatesExpired']);
 });
 
-test('the spare connections of a client that is served harm nobody', () => {
+test('aborted handshakes of a client that is otherwise served have no effect on clients', () => {
   suffer(slots, { abortedHandshakes: 2 });
   called({ ok: 30 }, { refusedHandshakes: { aborted: 60 } });
   expect(explainIncident(facts)).toMatchObject({ effect: null, report: { cause: 'Handshakes aborted' } });
 });
 
-test('the expired certificate of one client names that client', () => {
+test('the post-mortem names the one client whose certificate has expired', () => {
   suffer([2], { expiredHandshakes: 1 });
   called({}, { refusedHandshakes: { expired: 10 } });
   expect(sentence()).toMatch(

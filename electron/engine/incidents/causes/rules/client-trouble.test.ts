@@ -49,7 +49,7 @@ test.each([
   expect(named()).toEqual(expected);
 });
 
-test('a hiccup does not hide a stuck lock, whose names a bundle hides', () => {
+test("a brief outage does not hide a stuck lock, and a bundle hides the lock's names", () => {
   const window = count('lockWaitSeconds', 'shop', 1);
   window.conflicts = [{ ...client('jobs'), kind: 'heldLock', count: 20, revision: 7, prefix: 'billing/' }];
   const events = [{ ...client('shop'), kind: 'deletedKeys', prefix: 'billing/', count: 3 }];
@@ -73,7 +73,7 @@ test('retransmissions outweigh a briefly slow disk, but are the cause only if cl
   expect(explainIncident(facts).report?.cause).toBe('Faulty network to clients');
 });
 
-test('a busy host with a hiccup and new clients shows nothing unusual', () => {
+test('a busy host with a brief latency spike and new clients gets the verdict quiet', () => {
   set({ lateMs: 500, cpuWaitMs: 500, commitP99Ms: 60, connections: 5 }, 0, 61);
   set({ commitP99Ms: 400 }, 25, 27);
   suffer(slots, { connections: 200 });
@@ -84,7 +84,7 @@ test('a busy host with a hiccup and new clients shows nothing unusual', () => {
   });
 });
 
-test('a slow request has not failed, and a rejected request has', () => {
+test('slow requests do not count as failed requests, but rejected ones do', () => {
   const failed = () => explainIncident(facts).report?.figures[1]?.value;
   set({ commitP99Ms: 900 });
   expect(failed()).toBe('0');
@@ -101,7 +101,7 @@ test('a host that was already busy is not blamed for a new problem', () => {
   expect(explainIncident(facts).sentence).toContain('connections of shop at 10.0.0.7 were reset 40 times');
 });
 
-test('a lock is not ruled out by a node that does not count waits', () => {
+test('a stuck lock is not ruled out if a node does not count lock waits', () => {
   set({ abandonedLockWaits: null });
   expect(explainIncident(facts).ruledOut.map(({ cause }) => cause)).not.toContain('lockHeld');
 });
@@ -114,27 +114,27 @@ function waitFromSecond10() {
   return window;
 }
 
-test('a standby is nothing unusual, but a stuck lock is not ruled out', () => {
+test('one client waiting for a lock, like a standby, is nothing unusual, but a stuck lock is not ruled out', () => {
   waitFromSecond10();
   const { sentence, notKnown } = explainIncident(facts);
   expect(sentence).toContain('nothing unusual');
   expect(notKnown.join()).toMatch(/jobs.*shop.*standby/);
 });
 
-test('a standby that begins to wait in the period is not affected', () => {
+test('a standby client that begins to wait for a lock in the period does not count as affected', () => {
   waitFromSecond10();
   facts.fromUnixMs = at(5);
   expect(explainIncident(facts)).toMatchObject({ verdict: 'quiet', effect: null, causes: [] });
 });
 
-test('a growing queue is no standby, but the leases of a possible primary are not offered for revoking', () => {
+test('a growing lock queue is a stuck lock, but revoking the leases of a possible primary is not offered', () => {
   waitFromSecond10();
   set({ lockWaitSeconds: 4 }, 30);
   expect(named()).toEqual(['lockHeld']);
   expect(explainIncident(facts).causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(['showClients']);
 });
 
-test('a client that waits for a lock that used to change hands is no standby', () => {
+test('a wait for a lock that used to change hands is reported as a stuck lock, not as a standby client', () => {
   const events = [{ ...client('shop'), kind: 'deletedKeys', prefix: 'billing/', count: 3 }];
   const earlier = { ...waitFromSecond10(), atUnixMs: at(10), spanMs: 5000, conflicts: [], events };
   node(2).traffic?.unshift(earlier);
@@ -185,14 +185,14 @@ test('a few timeouts are reported without a cause, unless they also happened bef
   expect(explainIncident(facts).verdict).toBe('quiet');
 });
 
-test('loss of incoming packets shows first, and is the cause if requests arrive in bursts', () => {
+test('loss of incoming packets is listed as a change, and is the cause if requests arrive in bursts', () => {
   set({ tcpOutOfOrder: 2 });
   expect(explainIncident(facts)).toMatchObject({ causes: [], report: { changes: [{ signal: 'tcpOutOfOrder' }] } });
   for (const { samples } of facts.nodes) for (const sample of samples.slice(25, 27)) sample.okCalls = 0;
   expect(named()).toEqual(['clientNetwork']);
 });
 
-test('loss in both directions is one cause, and a probe that it drops is no firewall', () => {
+test('packet loss in both directions is one cause, and a probe that it drops is not blamed on a firewall', () => {
   set({ tcpOutOfOrder: 3, tcpRetransmits: 2, abandonedCalls: 1 }, 18, 55);
   facts.brokenPaths = [{ memberSlot: 2, state: 'dropped', fromUnixMs: at(32), toUnixMs: at(34) }];
   expect(named()).toEqual(['clientNetwork']);
@@ -221,12 +221,12 @@ test.each([
   ]);
 });
 
-test("an administrator's typos are no cause", () => {
+test("a few isolated permission denials, like an administrator's typos, are not a cause", () => {
   for (const second of [22, 25, 29]) set({ deniedCalls: 1 }, second, second + 1);
   expect(explainIncident(facts)).toMatchObject({ verdict: 'quiet', causes: [] });
 });
 
-test('a deletion that readers notice can be undone', () => {
+test('a deletion that causes empty reads gets the remedy of undoing it', () => {
   count('emptyReads', 'shop', 3);
   count('deletedKeys', 'jobs', 1);
   expect(explainIncident(facts).causes[0]?.remedies).toMatchObject([
@@ -234,7 +234,7 @@ test('a deletion that readers notice can be undone', () => {
   ]);
 });
 
-test('the cause that opened an incident leads, and is kept even if the records do not show it', () => {
+test('the cause that opened an incident is listed first, and is kept even if the records do not show it', () => {
   const incident = { clusterId: facts.clusterId, beganAtUnixMs: at(25), endedAtUnixMs: at(32) };
   count('failedComparisons', 'shop', 5);
   set({ tooLargeCalls: 1, lockout: clientLockoutFailures.indexOf('tooLarge') + 1 }, 26, 33);

@@ -16,14 +16,14 @@ function connect(before: number): void {
 test.for([
   [600, 'clients reconnected all at once'],
   [0, 'clients connected all at once'],
-] as const)('names the clients instead of the hosts, with %i connections before', ([before, text]) => {
+] as const)('a connection storm is blamed on clients, not hosts, with %i connections before', ([before, text]) => {
   connect(before);
   suffer(slots, { ...STARVED, expiredLeases: 40 });
   expect(named()).toEqual(['connectionStorm']);
   expect(explainIncident(facts).sentence).toContain(text);
 });
 
-test('connections that slow no node down are no cause', () => {
+test('a rise in connections that slows no node down is not a cause', () => {
   connect(0);
   expect(named()).toEqual([]);
 });

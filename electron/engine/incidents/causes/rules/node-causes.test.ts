@@ -33,7 +33,7 @@ test.for([
   expect(explainIncident(facts).ruledOut.map((one) => one.cause)).not.toContain('failed');
 });
 
-test('a node that the watchdog ended late was frozen from its last sample on', () => {
+test('a node that the watchdog killed late is reported as frozen from its last sample on', () => {
   end(2, 'failed', { exitReason: 'watchdog', agoMs: 500 });
   expect(explainIncident(facts).causes).toMatchObject([{ cause: 'paused', fromUnixMs: at(20) }]);
 });
@@ -48,7 +48,7 @@ test.for([
   expect(causes.filter(({ explains }) => explains)).toMatchObject([{ cause: 'paused', fromUnixMs: at(20) }]);
 });
 
-test('a node that was stopped and then cannot start has both causes, and needs its files back', () => {
+test('a node that was stopped and then cannot read its key has both causes, and the remedy is an apply', () => {
   node(2).samples.splice(21);
   node(2).lastRun = {
     way: 'stopped',
@@ -87,7 +87,7 @@ test.for([
   ['certificate', 'issued by another CA'],
   ['identity', 'another node or cluster responds'],
   ['data', 'its data is older'],
-] as const)('a peer that is refused for its %s is no cut link', ([flaw, why]) => {
+] as const)('a peer that is refused for its %s is not reported as a cut link', ([flaw, why]) => {
   hear(3, nothing);
   for (const slot of [1, 2]) {
     flawed(slot, 3, flaw);
@@ -98,7 +98,7 @@ test.for([
   expect(sentence()).toContain(why);
 });
 
-test('a node that trusts another authority is named, not the peers that it refuses', () => {
+test('a node that trusts another CA is blamed, not the peers that it refuses', () => {
   for (const slot of [1, 2]) {
     hear(slot, nothing, [3]);
     flawed(3, slot, 'certificate');
@@ -107,7 +107,7 @@ test('a node that trusts another authority is named, not the peers that it refus
   expect(sentence()).toContain('node-3 on db3 refused node-1 and node-2');
 });
 
-test('a link that loses only large packets is no cut, and the probes tell which end it is', () => {
+test('a link that loses only large packets is not reported as cut, and the probes identify the bad end', () => {
   hear(1, nothing, [3]);
   flawed(1, 3, 'largePackets');
   expect(named()).toEqual(['largePacketsLost 1 3']);
@@ -118,7 +118,7 @@ test('a link that loses only large packets is no cut, and the probes tell which 
 const stalling = (tripsMs: readonly number[]) =>
   hear(3, (second) => ({ heartbeats: 6, silentMs: 700, lostHeartbeats: 1, roundTripMs: tripsMs[second] ?? null }));
 
-test('a narrow link is slow, although its full queue drops packets and stalls a handshake', () => {
+test('a low-bandwidth link is reported as slow, although its full queue drops packets and stalls a handshake', () => {
   stalling([240, 630, 950, 1500, 2000, 2400, 2400, 970, 1370, 1]);
   expect(named()).toEqual(['linkSlow 3']);
   flawed(1, 3, 'largePackets');
@@ -128,7 +128,7 @@ test('a narrow link is slow, although its full queue drops packets and stalls a 
 test.each([
   ['are often fast', [1, 400, 800, 1, 2, 600, 1, 1, 400, 1]],
   ['are long but do not climb', [200, 201, 203, 205, 200, 202, 200, 201, 200, 200]],
-])('a link whose round trips %s is not taken for a narrow one or a wrong MTU', (_, tripsMs) => {
+])('a link whose round trips %s is reported as lossy, not as low bandwidth or a wrong MTU', (_, tripsMs) => {
   stalling(tripsMs);
   expect(named()).toEqual(['linkLossy 3']);
   flawed(1, 3, 'largePackets');
@@ -140,7 +140,7 @@ test('a link whose every round trip nears the election timeout is slow, although
   expect(named()).toEqual(['linkSlow 3']);
 });
 
-test('corrupted packets are no cut, once TLS has found them twice', () => {
+test('corrupted packets replace a cut link as the cause once TLS has found them repeatedly', () => {
   hear(3, nothing);
   flawed(3, 1, 'corrupted');
   expect(named()).toEqual(['linkCut 3']);
@@ -163,7 +163,7 @@ test('the program that takes the CPUs or the disk is named', () => {
   );
 });
 
-test('a crash loop is one absence, with the error of the system', () => {
+test('a crash loop is reported as one outage of the node, with its system error', () => {
   const lastRun = {
     way: 'failed',
     text: '',
@@ -176,7 +176,7 @@ test('a crash loop is one absence, with the error of the system', () => {
   expect(sentence()).toMatch(/stopped for 10 s .* another process is using the port \(EADDRINUSE: 10.0.0.2:2379\);/);
 });
 
-test('a name that does not resolve is no cut link', () => {
+test('a host name that does not resolve is reported as such, not as a cut link', () => {
   hear(2, nothing, [1]);
   const about = { memberSlot: 1, systemError: { code: 'ENOTFOUND', address: 'db1.lan' } };
   node(2).events.push({ ...alarm('nameUnresolved', 22), ...about }, { ...alarm('nameUnresolved', 30, true), ...about });
@@ -184,12 +184,12 @@ test('a name that does not resolve is no cut link', () => {
   expect(explainIncident(facts).causes[0]?.nextStep).toContain('db1.lan resolve on db2');
 });
 
-test('files that a running node may not see are not lost', () => {
+test('files that a running node may not access are reported as access denied, not as lost', () => {
   node(2).events.push(alarm('filesLost', 20), { ...alarm('filesLost', 21), systemError: { code: 'EACCES' } });
   expect(named()).toEqual(['accessDenied 2']);
 });
 
-test.for([false, true])('power is to be checked only if the host does not answer: %s', (isHostReachable) => {
+test.for([false, true])('the advice names power only for an unreachable host (reachable: %s)', (isHostReachable) => {
   Object.assign(node(2), { samples: [], problem: 'It timed out.', isHostReachable });
   hear(2, nothing);
   expect(explainIncident(facts).causes[0]?.nextStep?.includes('power')).toBe(!isHostReachable);
@@ -239,7 +239,7 @@ test.each([
   ['neither peers nor the console reach', false, 15, true],
   ['the console reaches', true, 15, false],
   ['was lost before the period', false, 35, false],
-])('a host that %s', (_, isHostReachable, fromSecond, isCause) => {
+])('a silent node is the cause only if newly lost: a host that %s', (_, isHostReachable, fromSecond, isCause) => {
   Object.assign(facts, { fromUnixMs: at(fromSecond), toUnixMs: at(60) });
   Object.assign(node(1), { samples: [], problem: 'It timed out.', isHostReachable });
   for (const { samples } of facts.nodes)

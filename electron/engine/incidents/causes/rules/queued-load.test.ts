@@ -25,7 +25,7 @@ const load = () => explainIncident(facts).causes.find(({ cause }) => cause === '
 test.each([
   ['KV/Range', 'paginate its reads'],
   ['Maintenance/Snapshot', 'take snapshots less often'],
-])('queued %s requests are load from their arrival', (method, fix) => {
+])('queued %s requests count as load from the time of their arrival', (method, fix) => {
   queue(method, 'lister');
   expect(load()).toMatchObject({ explains: true, fromUnixMs: at(20) });
   expect(load()?.nextStep).toContain(`Limit lister at 10.0.0.7. Then make it ${fix}`);

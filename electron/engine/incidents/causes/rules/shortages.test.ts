@@ -9,7 +9,7 @@ test.for([
   [50_100, 'paused 2'],
   [0, 'paused 2'],
   [null, 'paused 2'],
-] as const)('a freeze in which the wait for memory goes from 50000 to %s ms is %s', ([afterMs, cause]) => {
+] as const)('a freeze whose memory wait goes from 50000 to %s ms gets the cause %s', ([afterMs, cause]) => {
   end(2, 'failed', { exitReason: 'watchdog' });
   for (const sample of node(2).samples) sample.memoryWaitTotalMs = sample.atUnixMs > at(30) ? afterMs : 50_000;
   expect(named()).toEqual([cause]);
@@ -19,7 +19,7 @@ test.for([
   ['memory', 'memoryPressure 2'],
   ['cpu', 'cpuStarved 2'],
   [undefined, 'paused 2'],
-] as const)('a node that is still frozen and waits for %s is %s', ([shortage, cause]) => {
+] as const)('a node that is still frozen and waits for %s gets the cause %s', ([shortage, cause]) => {
   node(2).samples = node(2).samples.slice(0, 21);
   node(2).readAtUnixMs = at(30);
   node(2).present = { ...present, isSilent: true, shortage };
@@ -27,7 +27,7 @@ test.for([
   expect(named()).toEqual([cause]);
 });
 
-test.for(['cpu', undefined] as const)('starvation at the end of a late record, with a shortage of %s', (shortage) => {
+test.for(['cpu', undefined] as const)('CPU starvation is ongoing only if still reported (shortage: %s)', (shortage) => {
   suffer([2], { lateMs: 900, cpuWaitMs: 800, commitP99Ms: 900 });
   node(2).samples = node(2).samples.slice(0, 31);
   node(2).readAtUnixMs = at(45);

@@ -30,7 +30,7 @@ function factsWith(trouble: readonly Figures[], usually: Figures = {}) {
 const found = (trouble: readonly Figures[], usually?: Figures) =>
   slowDiskRule.find(factsWith(trouble, usually), 'slowDisk');
 
-test('slow syncs are found with their period, if they last', () => {
+test('slow syncs are detected with their period if they last two seconds, but not one', () => {
   expect(found(seconds(2, { fsyncP50Ms: 200 }))).toMatchObject([
     { fromUnixMs: START_UNIX_MS + 10_000, toUnixMs: START_UNIX_MS + 12_000, nodes: [{ name: 'node-1' }] },
   ]);
@@ -60,7 +60,7 @@ test('syncs that take only a few pauses may be a symptom of a starved process', 
   expect([isSymptom(49), isSymptom(50)]).toEqual([false, true]);
 });
 
-test('syncs that the status calls slow do not rule the cause out, even during pauses', () => {
+test('a slow disk is not ruled out if the status calls its syncs slow, even during pauses', () => {
   expect(slowDiskRule.sign?.(factsWith(seconds(3, { fsyncP50Ms: 200, longestPauseMs: 190 })), 'slowDisk')).toContain(
     '200 ms per sync',
   );
@@ -76,11 +76,11 @@ test.for([
   [{ deviceWriteMs: 1, deviceBusyRatio: 0.9 }, 'the device was slow'],
   [{ deviceFlushMs: 49, deviceBusyRatio: 0.89 }, 'only the sync was slow, not the device'],
   [{}, undefined],
-] as const)('the device is judged by its own counters, %j', ([device, remark]) => {
+] as const)("the device's own counters %j decide whether it is called slow", ([device, remark]) => {
   expect(found(seconds(3, { fsyncP50Ms: 200, ...device }))[0]?.remark).toBe(remark);
 });
 
-test('a disk that hung is not described by the syncs that ended', () => {
+test('a disk that hung is described as hung, not by the latency of the syncs that finished', () => {
   const hang = [1, 2, 3, 4, 5, 6].map((second) => ({ fsyncP50Ms: null, longestSyncMs: second * 1000 }));
   expect(found([...hang, { fsyncP50Ms: 38 }])[0]?.text).toBe("node-1's disk on db1 hung");
 });

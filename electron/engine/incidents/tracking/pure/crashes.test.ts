@@ -29,14 +29,14 @@ test.each<[Partial<NodeRunEnd>, number]>([
   [{ way: 'stopped' }, 0],
 ])('the exit %j makes %i incidents', (end, count) => expect(read([20], end)).toHaveLength(count));
 
-test('a series is one incident, in whichever order and however often it is read', () => {
+test('a series of crashes is one incident, in whichever order and however often it is read', () => {
   expect(read([1000, 20])).toHaveLength(2);
   expect(read([20, 60, 500])).toEqual(['node-2 of orders crashed 4 times']);
   expect(read([500, 5000])).toEqual(['node-2 of orders crashed', 'node-2 of orders crashed 4 times']);
   expect(log.incidents[1]).toMatchObject({ incidentId: 1, endedAtUnixMs: at(1000), crashes: { length: 4 } });
 });
 
-test('a series does not take in an incident that lies between its crashes', () => {
+test('a series of crashes does not absorb another incident that lies between them', () => {
   const orders = { id: facts.clusterId, clusterId: facts.clusterId, name: 'orders', hostId: null };
   const first = { ...orders, id: node(1).nodeId, name: 'node-1 of orders', hostId: node(1).hostId };
   const text = ['is', 'was'] as const;

@@ -63,7 +63,7 @@ describe('an incident', () => {
     );
   });
 
-  it('is news again when it becomes an outage, but not for each symptom', () => {
+  it('becomes unread again when it turns into an outage, but not for each new symptom', () => {
     const log = watch(new IncidentLog(), outage, [0, 15]);
     log.mark(log.incidents, () => ({ isRead: true }));
     expect([20, 40].map((to) => watch(log, outage, [to === 20 ? 16 : 21, to]).incidents[0]?.isRead)).toEqual([
@@ -72,7 +72,7 @@ describe('an incident', () => {
     ]);
   });
 
-  it('is news again when certificates that were about to expire have expired', () => {
+  it('becomes unread again when certificates that were about to expire have expired', () => {
     const spells: Spell[] = [
       ['certificatesExpiring', orders, 0, 20],
       ['certificatesExpired', orders, 21, 60],
@@ -88,7 +88,7 @@ describe('an incident', () => {
     expect(marksAfter([23, 60])).toEqual(['1 true beginning']);
   });
 
-  it('keeps its times, but only so many repeats of a symptom', () => {
+  it('keeps its start and end, but only a limited number of repeats of a symptom', () => {
     const repeated = (condition: HealthConditionName, subject: ProblemSubject, from: number) =>
       Array.from({ length: 50 }, (_, at): Spell => [condition, subject, from + 20 * at, from + 20 * at + 9]);
     const spells: Spell[] = [['noQuorum', orders, 0, 1000], ...repeated('alarm', first, 0)];
@@ -104,7 +104,7 @@ describe('an incident', () => {
     expect(chain.symptoms).toHaveLength(40);
   });
 
-  it('leaves out a trouble that began long before it', () => {
+  it('does not include a problem that began long before it', () => {
     expect(after(['nodeDown', first, 10, 220], ['noQuorum', orders, 200, 220])).toEqual([
       '2 orders had no quorum 200-220',
       '1 node-1 of orders was down 10-220',
@@ -133,7 +133,7 @@ describe('an incident', () => {
     ).toHaveLength(2);
   });
 
-  it('takes in the troubles of its hosts, but not those of other hosts and clusters, nor certificates', () => {
+  it('includes problems of its hosts, but not of other hosts or clusters, nor expiring certificates', () => {
     const host = ({ hostId }: ProblemSubject) => ({ id: `${hostId}/disk`, name: 'db', clusterId: null, hostId });
     const beside = (condition: HealthConditionName, subject: ProblemSubject) =>
       after(['nodeDown', first, 10, 30], [condition, subject, 10, 30]).length;
@@ -143,7 +143,7 @@ describe('an incident', () => {
     expect(beside('certificatesExpiring', orders)).toBe(2);
   });
 
-  it('is one for expired certificates and their outage', () => {
+  it('covers both expired certificates and the outage that they cause', () => {
     expect(
       after(
         ['certificatesExpiring', orders, 0, 199],
@@ -153,7 +153,7 @@ describe('an incident', () => {
     ).toEqual(['1 orders served no clients 203-260; orders had expired certificates']);
   });
 
-  it('continues if its trouble was only out of sight', () => {
+  it('is reopened if its problem turns out to have lasted while it was not observed', () => {
     const log = watch(new IncidentLog(), [['certificatesExpired', orders, 0, 20]], [0, 40]);
     const troubles = [healthProblemOf('certificatesExpired', orders, { text: ['is', 'was'], hasLastedMs: 41_000 })];
     log.change((symptoms) =>
@@ -162,7 +162,7 @@ describe('an incident', () => {
     expect(reported(log)).toEqual(['1 orders has expired certificates 0-']);
   });
 
-  it('of an earlier release keeps its number and its words', () => {
+  it('from an earlier release keeps its number and its text', () => {
     const kept = watch(new IncidentLog(), outage, [0, 70]).symptoms.map(
       ({ condition: _condition, past: _past, partOf: _partOf, causes: _causes, causeName: _name, ...one }) => one,
     );
@@ -174,7 +174,7 @@ describe('an incident', () => {
   });
 });
 
-it('makes one incident of spells that are too short alone, from the first to the last', () => {
+it('repeated outages that are each too short for an incident form one, from the first to the last', () => {
   const spells = Array.from({ length: 12 }, (_, at): Spell => ['noQuorum', orders, 20 * at + 10, 20 * at + 12]);
   expect(watch(new IncidentLog(), spells, [0, 80]).incidents).toEqual([]);
   expect(watch(new IncidentLog(), spells, [0, 400]).incidents).toMatchObject([
@@ -182,7 +182,7 @@ it('makes one incident of spells that are too short alone, from the first to the
   ]);
 });
 
-it('does not stretch a closed incident up to the short spells that the recordings show later', () => {
+it('a closed incident is not extended to short problems that the flight records show later', () => {
   const short = [150, 160, 170].map((from): Spell => ['nodeCutOff', first, from, from + 2]);
   const spells: Spell[] = [['nodeDown', first, 10, 36], ...short];
   const log = watch(new IncidentLog(), spells, [0, 100]);
@@ -193,7 +193,7 @@ it('does not stretch a closed incident up to the short spells that the recording
   ]);
 });
 
-it('keeps an outage however often a minor problem recurs', () => {
+it('an outage stays in the incident log however often a minor problem recurs', () => {
   const spells: Spell[] = [
     ['noQuorum', orders, 10, 20],
     ['slowCommits', orders, 200, 210],
@@ -209,7 +209,7 @@ it('keeps an outage however often a minor problem recurs', () => {
   expect(kept.at(-1)).toBe('1 orders had no quorum 10-20');
 });
 
-it('does not let a much later outage take over an incident', () => {
+it('a much later outage does not take over an earlier incident', () => {
   expect(after(['nodeDown', first, 10, 60], ['slowCommits', orders, 58, 84], ['noQuorum', orders, 80, 100])).toEqual([
     '2 orders had no quorum 80-100',
     '1 node-1 of orders was down 10-84; orders committed slowly',
@@ -219,7 +219,7 @@ it('does not let a much later outage take over an incident', () => {
 it.each([
   ['nodeFrozen', 'was frozen'],
   ['nodeCutOff', 'lost contact with the leader'],
-] as const)('does not blame the network for short spells that begin as %s', (condition, words) => {
+] as const)('short, repeated problems that begin as %s are titled by that condition', (condition, words) => {
   const spells = Array.from({ length: 12 }, (_, at): Spell[] => [
     [condition, first, 20 * at + 10, 20 * at + 11],
     ['nodeCutOff', first, 20 * at + 12, 20 * at + 12],
@@ -256,7 +256,7 @@ describe('two frozen nodes that are restarted one after the other', () => {
     expect(watch(log, spells, [121, 400]).incidents[0]?.cause?.text).toBe('node-1 short of memory');
   });
 
-  it('stay the incidents that an earlier release made of them, with their causes', () => {
+  it('remain the separate incidents that an earlier release stored, with their causes', () => {
     const stored = watch(new IncidentLog(), spells, [0, 400]).symptoms.map(({ causes: _causes, ...one }) =>
       migrateSymptom(Object.assign(one, { partOf: one.incidentId })),
     );
@@ -266,7 +266,7 @@ describe('two frozen nodes that are restarted one after the other', () => {
   });
 });
 
-describe('unrelated faults', () => {
+describe('problems with unrelated causes', () => {
   const stops = (seconds: readonly number[], cause?: CauseName) =>
     seconds.map((at): Spell => (cause ? ['noQuorum', orders, at, at + 3, cause] : ['noQuorum', orders, at, at + 3]));
 

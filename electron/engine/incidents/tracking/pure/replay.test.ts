@@ -15,7 +15,7 @@ const cluster = { clusterId: 'c-1', name: 'orders', createdAtUnixMs: 0, nodes: [
 const seconds = (from: number, upTo: number, step = 1) =>
   Array.from({ length: (upTo - from) / step + 1 }, (_, at) => from + at * step);
 
-describe('recordings', () => {
+describe('replayed flight records', () => {
   type Change = (second: number) => Partial<Record<keyof RecordedSample, unknown>> | null;
   const recording = (memberSlot: number, change: Change = () => ({}), step = 1): NodeRecording => ({
     nodeId: `n-${memberSlot}`,
@@ -57,7 +57,7 @@ describe('recordings', () => {
     (second) =>
       second > 40 && second <= 60 ? changes : {};
 
-  it('show a lost margin, a lost quorum and slow commits', () => {
+  it('show a loss of fault tolerance, a lost quorum and slow commits', () => {
     const others = [recording(2), recording(3)];
     const peers = [
       { memberSlot: 2, silentMs: 50 },
@@ -73,7 +73,7 @@ describe('recordings', () => {
     expect(found(...apart)).toEqual(['orders has no quorum 41-60']);
   });
 
-  it('show nothing of the time under a leader that has since been replaced', () => {
+  it('show no problem if the record of the leader is missing because it has since been replaced', () => {
     expect(
       found(
         recording(2),
@@ -83,14 +83,14 @@ describe('recordings', () => {
     ).toEqual([]);
   });
 
-  it('show nothing of a node in maintenance', () => {
+  it('show no problem for a node in maintenance', () => {
     const beside = (inMaintenance: number) =>
       found(recording(1, meanwhile({ inMaintenance })), recording(2), recording(3, meanwhile({ believedLeader: 0 })));
     expect(beside(3)).toEqual([]);
     expect(beside(2)).toHaveLength(2);
   });
 
-  it('show what a node has found on its host, until it is mended or a new run does not repeat it', () => {
+  it("show a node's finding about its host until it is fixed, or a new run does not repeat it", () => {
     const finding = { part: 'array', level: 'bad', subject: 'array md0', text: '', nextStep: '' } as const;
     const began = { atUnixMs: 20_000, kind: 'hostFinding', text: '', finding };
     const endedBy = (last: NodeRecording['events'][number]) =>
@@ -145,13 +145,13 @@ describe('recordings', () => {
     expect(symptoms.map(({ title }) => title)).toContain('orders refuses puts');
   });
 
-  it('show nothing of a planned restart', () => {
+  it('show no problem for a planned restart', () => {
     const nodes = [recording(1), recording(2), recording(3, meanwhile({ believedLeader: 0 }))];
     const act = { kind: 'clusterRestart', title: '', nodeId: null, who: '', why: null };
     expect(foundBeside([{ ...act, fromUnixMs: 40_000, toUnixMs: 60_000 }], nodes)).toEqual([]);
   });
 
-  it('tell a node that was killed from a record that is missing', () => {
+  it('distinguish a node that was killed from a record that is missing', () => {
     const torn = recording(1, meanwhile(null));
     expect(found(torn)).toEqual([]);
     expect(found(torn, recording(2), recording(3))).toEqual([]);
@@ -164,7 +164,7 @@ describe('recordings', () => {
     ]);
   });
 
-  it('of ten seconds a sample make no incident of a spike', () => {
+  it('with 10 s samples make no incident of a latency spike', () => {
     expect(found(recording(1, meanwhile({ commitP99Ms: 200 }), 10))).toEqual([]);
     expect(found(recording(1, meanwhile({ commitP99Ms: 200, commitP50Ms: 90 }), 10))).toEqual([
       'orders commits slowly 41-60',

@@ -46,7 +46,7 @@ function titles(...given: Parameters<typeof problems>): string[] {
 it.each([
   ['late samples do not add up', { 1: lost, 2: lost, 3: lost }, []],
   ['a silence that the peers confirm adds up', { 3: lost }, ['node-3 of orders did not respond on several occasions']],
-])('%s', (_title, change, wanted) => {
+])('repeated short silences become a recurring problem only if peers confirm them: %s', (_title, change, wanted) => {
   const log = new SymptomLog([]);
   for (let second = 0; second < 80; second++)
     log.take({ ...problems(second % 10 < 3 ? change : {}), atUnixMs: NOW + 1000 * second }, 5000);
@@ -66,9 +66,9 @@ it.each<[Change, string[]]>([
   [lost, ['warn node-3 of orders does not respond', NO_MARGIN]],
   [{ isDiskHanging: true }, ['warn node-3 of orders has a hanging disk', NO_MARGIN]],
   [alarmed, ['bad node-3 of orders raises an alarm']],
-])('a node with %j: %j', (change, wanted) => expect(titles({ 3: change })).toEqual(wanted));
+])('a node with %j gives the problems %j', (change, wanted) => expect(titles({ 3: change })).toEqual(wanted));
 
-it('reports a cluster that is out of sight, unless the console is slow or creates it', () => {
+it('a cluster that does not report is a problem, unless the console is slow or is still creating it', () => {
   const change = { 1: lost, 2: lost, 3: lost };
   expect(titles(change)[0]).toBe('warn orders does not respond');
   expect(titles(change, { isConsoleSlow: true })).toEqual([]);
@@ -77,7 +77,7 @@ it('reports a cluster that is out of sight, unless the console is slow or create
   );
 });
 
-it('reports nothing of a host in maintenance, but an outage and other hosts', () => {
+it('a host in maintenance is not a problem, but an outage and the problems of other hosts are', () => {
   const holding = (slot: number) => ({ sample: { maintenance: { nodeId: nodeIdOf(slot), remainingMs: 1 } } }) as Change;
   expect(titles({ 1: holding(3), 3: failed }, { health: { reasons } })).toEqual([]);
   expect(titles({ 1: holding(3), 2: stopped, 3: failed })).toEqual(['bad orders has no quorum']);
@@ -88,7 +88,7 @@ it('reports nothing of a host in maintenance, but an outage and other hosts', ()
   ]);
 });
 
-it('reports certificates from 30 days before their end, at the first look', () => {
+it('certificates are a problem from 30 days before they expire, dated back at the first observation', () => {
   const cluster = { ...observedExample({ voters: 3 }).cluster, createdAtUnixMs: 0 };
   const found = (days: number) => {
     const log = new SymptomLog();
@@ -98,20 +98,20 @@ it('reports certificates from 30 days before their end, at the first look', () =
   expect([31, 29, -1].map(found)).toEqual(['', 'warn for 1 days', 'bad for 31 days']);
 });
 
-describe('so many seconds after the start of an operation of 20 s', () => {
+describe('during and after an operation of 20 s', () => {
   const opens = (second: number, kind: Operation['kind'], change: Record<number, Change>) => {
     const times = { startedAtUnixMs: NOW - second * 1000, endedAtUnixMs: NOW + (20 - second) * 1000 };
     const operation = { kind, nodeId: kind === 'nodeStop' ? nodeIdOf(3) : null, ...times };
     return titles(change, { operations: [operation as LoggedOperation] });
   };
 
-  it('a lost margin is expected, if the operation was planned', () => {
+  it('a loss of fault tolerance is no problem while a planned operation runs', () => {
     expect([-1, 10, 21].map((second) => opens(second, 'clusterRestart', { 3: stopped }).length)).toEqual([1, 0, 1]);
     expect(opens(10, 'drillRun', { 3: stopped })).toHaveLength(1);
     expect(opens(10, 'clusterRestart', { 3: alarmed })).toHaveLength(1);
   });
 
-  it('an outage counts only if there are clients', () => {
+  it('an outage is a problem only if clients were served recently', () => {
     const served = (servedMsAgo: number | null) => ({
       1: { sample: { serving: { servedMsAgo } } } as Change,
       2: stopped,
@@ -126,7 +126,7 @@ describe('so many seconds after the start of an operation of 20 s', () => {
   });
 });
 
-it('cannot tell the end of a trouble while its host or node does not answer', () => {
+it('whether a problem has ended is unknown while its host or node does not answer', () => {
   const { troubles } = problems({ 3: alarmed }, { health: { reasons } });
   expect(troubles.map(problems({ 3: lost }, { health: { sampledAtUnixMs: null } }).isUnknown)).toEqual([true, true]);
   expect(troubles.map(problems({}, { health: { sampledAtUnixMs: 2 } }).isUnknown)).toEqual([false, false]);

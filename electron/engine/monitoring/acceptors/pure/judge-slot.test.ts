@@ -53,7 +53,7 @@ function judge(...answers: AcceptorAnswer[]): SlotVerdict {
   return (row as { judgement: SlotVerdict }).judgement;
 }
 
-test('a quorum under one ballot has chosen, whether anybody knows it or not', () => {
+test('a value that a quorum accepted under one ballot is chosen, even if no node knows that yet', () => {
   const judgement = judge(member(1, [first, 7]), member(2, [first, 7]), member(3, 'nothing'));
   expect(judgement).toEqual({
     state: 'chosen',
@@ -63,7 +63,7 @@ test('a quorum under one ballot has chosen, whether anybody knows it or not', ()
   });
 });
 
-test('one copy of three is not chosen when the others hold nothing, and open when one of them cannot tell', () => {
+test('a value on one of three acceptors is not chosen if the others hold nothing, and open if one is unknown', () => {
   expect(judge(member(1, [first, 7]), member(2, 'nothing'), member(3, 'nothing')).state).toBe('notChosen');
   expect(judge(member(1, [first, 7]), member(2, 'silent'), member(3, 'nothing'))).toMatchObject({
     state: 'open',
@@ -73,18 +73,18 @@ test('one copy of three is not chosen when the others hold nothing, and open whe
   expect(judge(member(1, [first, 7]), member(2, 'faulty'), member(3, 'nothing')).state).toBe('open');
 });
 
-test('two values exclude each other; the same value under two ballots may have been chosen under an earlier one', () => {
+test('two different values are not chosen, but the same value under two ballots leaves the slot open', () => {
   expect(judge(member(1, [first, 7]), member(2, [second, 8]), member(3, 'nothing')).state).toBe('notChosen');
   expect(judge(member(1, [first, 7]), member(2, [second, 7]), member(3, 'nothing')).state).toBe('open');
 });
 
-test('a silent member alone can have chosen nothing; two of three can', () => {
+test('a slot without a known value is empty if one of three acceptors is silent, and open if two are', () => {
   expect(judge(member(1, 'nothing'), member(2, 'nothing'), member(3, 'silent')).state).toBe('empty');
   expect(judge(member(1, 'nothing'), member(2, 'silent'), member(3, 'silent')).state).toBe('open');
   expect(judge(member(1, 'silent'), member(2, 'silent'), member(3, 'silent')).state).toBe('open');
 });
 
-test('who reports it as decided is believed, and what hides the quorum is named', () => {
+test('a slot that any node reports as decided is chosen, and the reason says why its quorum is not visible', () => {
   const knows = { decidedUpTo: SLOT };
   expect(judge(member(1, [first, 7], knows), member(2, 'silent'), member(3, 'silent'))).toMatchObject({
     state: 'chosen',
@@ -97,7 +97,7 @@ test('who reports it as decided is believed, and what hides the quorum is named'
   expect(gone).toMatchObject({ state: 'chosen', reason: expect.stringContaining('a snapshot has replaced') });
 });
 
-test('quorums are those of the configuration: flexible sizes, and learners count for nothing', () => {
+test("a slot is judged by the configuration's quorum sizes, and learners do not count", () => {
   const flexible = { configuration: { ...threeVoters, voters: [1, 2, 3, 4], quorumSizes: { phase1: 3, phase2: 2 } } };
   const two = [member(1, [first, 7], flexible), member(2, [first, 7], flexible)];
   const rest = [member(3, 'nothing', flexible), member(4, 'nothing', flexible)];
@@ -111,7 +111,7 @@ test('quorums are those of the configuration: flexible sizes, and learners count
   expect(judge(...withLearner, member(4, 'nothing', learner)).state).toBe('notChosen');
 });
 
-test('a slot of an earlier configuration is judged by that one, where a node still tells it', () => {
+test('a slot of an earlier configuration is judged by that configuration, if a node still reports it', () => {
   const later = { configuration: { configId: 2, fromSlot: 50, voters: [1, 2], quorumSizes: null }, decidedUpTo: 60 };
   const copies = [member(1, [first, 7], later), member(2, [first, 7], later)];
   expect(judge(...copies)).toMatchObject({
@@ -126,7 +126,7 @@ test('a slot of an earlier configuration is judged by that one, where a node sti
   expect(judge(...copies, farBehind).quorum).toEqual([]);
 });
 
-test('what holds no value says why: a hole, not written yet, above everything, trimmed, or no answer', () => {
+test("an acceptor's cell without a value says why: hole, unwritten, none, trimmed or unknown", () => {
   const cellOf = (reported: Partial<AcceptorProgress>) =>
     slotRows({ fromSlot: SLOT, upToSlot: SLOT }, [member(1, 'nothing', reported)])[0]?.cells[0]?.state;
   expect(cellOf({ acceptedUpTo: 20 })).toBe('hole');

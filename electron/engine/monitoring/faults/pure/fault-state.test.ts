@@ -38,7 +38,7 @@ const onBoth = () =>
     created(),
   );
 
-describe('what is known of a fault', () => {
+describe('the tracked state of a fault', () => {
   it('is active while any node holds it, until the last deadline', () => {
     const fault = refreshFaultState(onBoth(), T + 20, null);
     expect(fault.view).toMatchObject({ state: 'active', healsAtUnixMs: T + 10 + ttlMs });
@@ -51,7 +51,7 @@ describe('what is known of a fault', () => {
     expect(half.view.state).toBe('active');
   });
 
-  it('is injecting and healing while an operation is at it', () => {
+  it('is injecting or healing while such an operation runs', () => {
     expect(refreshFaultState(onBoth(), T, 'injecting').view.state).toBe('injecting');
     expect(refreshFaultState(onBoth(), T, 'healing').view.state).toBe('healing');
   });
@@ -60,7 +60,7 @@ describe('what is known of a fault', () => {
     ['asked', true, T + 100, 'healed', T + 100],
     ['by its deadline', false, T + ttlMs + 20, 'expired', T + ttlMs + 10],
     ['because the nodes restarted', false, T + 100, 'healed', T + 100],
-  ])('ends %s', (...[, healAsked, at, state, endedAt]) => {
+  ])('ends as healed or expired, at the right time (%s)', (...[, healAsked, at, state, endedAt]) => {
     const fault = ['n-a', 'n-b'].reduce<KnownFault>(
       (known, nodeId) => withNodeReport(known, { nodeId, state: 'healed', atUnixMs: at }),
       { ...onBoth(), healAsked },
@@ -93,7 +93,7 @@ describe('what is known of a fault', () => {
     expect(refreshFaultState(lost, T + 10 + ttlMs + 602, null).view.state).toBe('expired');
   });
 
-  it('is recalled as unknown by the next engine, and found again or over', () => {
+  it('is unknown after an engine restart, and active again once a node reports the fault', () => {
     const recalled = restoredFault(refreshFaultState(onBoth(), T, null).view, T + 2000);
     expect(recalled.view).toMatchObject({ state: 'unknown', nodes: [{ state: 'unknown' }, { state: 'unknown' }] });
     const found = withNodeReport(recalled, {
@@ -105,12 +105,12 @@ describe('what is known of a fault', () => {
     expect(refreshFaultState(found, T + 3000, null).view.state).toBe('active');
   });
 
-  it('is recalled as it ended', () => {
+  it('is unchanged after an engine restart if the fault had ended', () => {
     const { view } = markNotInjected(created(), T);
     expect(restoredFault(view, T + 2000).view).toEqual(view);
   });
 
-  it('is not injected when nobody took it, and unknown when somebody may have', () => {
+  it('is notInjected if no node took the fault, and unknown if a node may have', () => {
     const refused = withNodeReport(created(), { nodeId: 'n-a', state: 'failed', atUnixMs: T });
     expect(markNotInjected(refused, T).view.state).toBe('notInjected');
     const doubtful = withNodeReport(refused, { nodeId: 'n-b', state: 'unknown', atUnixMs: T, endsAtUnixMs: T + ttlMs });
@@ -118,13 +118,13 @@ describe('what is known of a fault', () => {
   });
 });
 
-describe('who must bite', () => {
+describe('the nodes that must drop messages to confirm a partition', () => {
   it.each([
     ['both ends hold it: the senders', isolateMember(1, [1, 2, 3]), [1, 2, 3], [1, 2, 3], [1, 2, 3]],
     ['one-way: only the mute one', cutOutgoingLinks(1, [1, 2, 3]), [1, 2, 3], [1, 2, 3], [1]],
     ['the mute one cannot hold it: its receivers', cutOutgoingLinks(1, [1, 2, 3]), [2, 3], [1, 2, 3], [2, 3]],
     ['a dead peer sends nothing', isolateMember(1, [1, 2, 3]), [2, 3], [2, 3], []],
-  ])('%s', (...[, cut, holders, alive, expected]) => {
+  ])('are the expected ones (%s)', (...[, cut, holders, alive, expected]) => {
     expect(nodesExpectedToDropMessages(cut, { holders, alive })).toEqual(expected);
   });
 });

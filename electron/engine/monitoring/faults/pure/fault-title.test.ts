@@ -32,7 +32,7 @@ describe('a partition', () => {
       bridgePartition(3, five),
       'node-1 → node-4, node-1 → node-5, node-2 → node-4, node-2 → node-5, node-4 → node-1, node-4 → node-2 and 2 more',
     ],
-  ])('%s has a title', (_, links, title) => {
+  ])('of the shape "%s" gets a title that describes it', (_, links, title) => {
     expect(partitionTitle(links, members)).toBe(title);
   });
 });

@@ -8,11 +8,11 @@ import { judgeDiskSync } from './sync-verdict.ts';
 const T = 1_700_000_000_000;
 const HOUR = 3_600_000;
 
-describe('when a disk will be full', () => {
+describe('the forecast of when a disk will be full', () => {
   const points = (count: number, value: (at: number) => number | null, stepMs = 60_000) =>
     Array.from({ length: count }, (_, at) => ({ atUnixMs: T + at * stepMs, value: value(at) }));
 
-  it('of one that fills evenly, with the moment between the bounds', () => {
+  it('is accurate for a disk that fills evenly, and lies between its bounds', () => {
     const forecast = forecastDiskFull(points(600, (at) => 0.5 + at * 0.0004));
     if (forecast.kind !== 'fills') throw new Error(forecast.why);
     const exact = T + (0.5 / 0.0004) * 60_000;
@@ -21,7 +21,7 @@ describe('when a disk will be full', () => {
     expect(forecast.latestUnixMs).toBeGreaterThanOrEqual(forecast.fullAtUnixMs);
   });
 
-  it.each([1, 2, 3, 4, 5])('of one that fills with noise: the truth lies within the bounds (seed %i)', (seed) => {
+  it.each([1, 2, 3, 4, 5])('has bounds close to the true time for noisy growth (seed %i)', (seed) => {
     const random = new Random(seed);
     const next = () => random.next();
     const slope = 0.0002 + next() * 0.0003;
@@ -49,18 +49,18 @@ describe('when a disk will be full', () => {
       (at: number) => (at < 10 ? 0.5 + at * 0.01 : null),
       /^this console has not monitored it for long enough$/,
     ],
-  ])('is not foretold of one %s', (_, value, why) => {
+  ])('is replaced by a reason for a disk %s', (_, value, why) => {
     expect(forecastDiskFull(points(600, value))).toEqual({ kind: 'none', why: expect.stringMatching(why) as string });
   });
 
-  it('is not moved by a snapshot that comes and goes', () => {
+  it('is not skewed by a snapshot file that comes and goes', () => {
     const forecast = forecastDiskFull(points(600, (at) => 0.5 + at * 0.0004 + (at % 100 < 10 ? 0.1 : 0)));
     if (forecast.kind !== 'fills') throw new Error(forecast.why);
     expect(Math.abs(forecast.fullAtUnixMs - (T + 1250 * 60_000))).toBeLessThan(3 * HOUR);
   });
 });
 
-describe('syncs of a node beside its device', () => {
+describe("the comparison of a node's sync latency with its device", () => {
   const disk = { flushLatencyMs: null, writeLatencyMs: null, queueDepth: 1, busyRatio: 0.1 };
 
   it.each([
@@ -75,7 +75,7 @@ describe('syncs of a node beside its device', () => {
     [80, { ...disk, writeLatencyMs: 0.5 }, 'warn', 'the time is spent in the file system'],
     [80, disk, 'warn', 'the latency of the device is unknown'],
     [5, null, 'unknown', 'is unknown'],
-  ])('%s ms', (nodeP99Ms, figures, level, text) => {
+  ])('gives the expected level and text for syncs of %s ms', (nodeP99Ms, figures, level, text) => {
     expect(judgeDiskSync({ nodeP99Ms, nodeP50Ms: nodeP99Ms, disk: figures })).toEqual({
       level,
       text: expect.stringContaining(text) as string,
@@ -86,7 +86,7 @@ describe('syncs of a node beside its device', () => {
 /** A case, its readings, and the expected level, subject and text. */
 type Row = readonly [string, unknown, string, string, RegExp];
 
-describe('a host', () => {
+describe('the health of a host', () => {
   const disk: DiskSample = {
     mountPoint: '/srv/data',
     device: '/dev/sdb',
@@ -138,7 +138,7 @@ describe('a host', () => {
   const withDisk = (change: Partial<DiskSample>) => ({ sample: { ...sample, disks: [{ ...disk, ...change }] } });
   const raid = { name: 'md0', level: 'raid1', isActive: true, disks: 2, working: 1, action: null, progressRatio: null };
 
-  it('is well only as far as is known, and names what is not', () => {
+  it('is ok only as far as data is available, and lists what is unknown', () => {
     const judged = judgeHost(findings({ hardware: null, drives: null, clock: { offsetMs: 3, doubtMs: null } }));
     expect(judged).toMatchObject({ level: 'ok', headline: 'No problems found in the available data.', reasons: [] });
     expect(judged.unknowns.map(({ subject }) => subject)).toEqual([
@@ -152,7 +152,7 @@ describe('a host', () => {
     expect(judgeHost(findings({ devices: [] })).unknowns).toEqual([]);
   });
 
-  it('is unknown when it is not heard, whatever was known before', () => {
+  it('is unknown if the host is not reporting', () => {
     const judged = judgeHost(findings({ sample: null, sampledAtUnixMs: null }));
     expect(judged).toMatchObject({ level: 'unknown', headline: 'The host is not reporting.' });
   });
@@ -217,11 +217,11 @@ describe('a host', () => {
     expect(reasons[0]?.nextStep).not.toBe('');
   });
 
-  it('does not call a clock wrong that may be right', () => {
+  it('does not warn of a clock offset that the measurement error could explain', () => {
     expect(judgeHost(findings({ clock: { offsetMs: 900, doubtMs: 700 } })).reasons).toEqual([]);
   });
 
-  it('warns of a disk that is full within days, with the bounds', () => {
+  it('warns of a disk that will be full within days, with the bounds', () => {
     const day = 24 * HOUR;
     const forecast = {
       fullAtUnixMs: T + 3 * day,
@@ -233,7 +233,7 @@ describe('a host', () => {
     expect(judged.reasons[0]?.text).toBe('At the current rate it will be full in about 3 d (between 2 d and 5 d).');
   });
 
-  it('puts the worst first', () => {
+  it('has the worst problem as its headline', () => {
     const both = findings({
       ...withDisk({ freeBytes: 12 }),
       hardware: { ...hardware, raids: { ...none, found: [raid] } },

@@ -20,7 +20,7 @@ async function answering(body: string, status = 200): Promise<string> {
 const addressOf = (hostId: string) => (hostId === 'h-aaaaaaaa' ? '192.0.2.11' : null);
 const context = { windowSeconds: 60, addressOf };
 
-describe('expressions', () => {
+describe('generated PromQL expressions', () => {
   it('name the node by its id and the host by its address, whatever the port', () => {
     expect(promQlOf('n-aaaaaaaa/decidedUpTo', context)).toBe(
       'max(etcd_server_proposals_committed_total and on (job, instance) synod_node_info{node_id="n-aaaaaaaa"})',
@@ -33,7 +33,7 @@ describe('expressions', () => {
     expect(promQlOf('h-aaaaaaaa:/srv/data/usedRatio', context)).toContain('mountpoint="/srv/data"');
   });
 
-  it('are none for what Prometheus does not know, or a host that is gone', () => {
+  it('do not exist for a metric that Prometheus lacks, or for a removed host', () => {
     expect(promQlOf('h-aaaaaaaa/clockOffsetMs', context)).toBeNull();
     expect(promQlOf('h-bbbbbbbb/load1', context)).toBeNull();
     expect(promQlOf('c-aaaaaaaa/leader', context)).toBeNull();
@@ -49,7 +49,7 @@ describe('history from Prometheus', () => {
     source: 'prometheus',
   } as const;
 
-  it('keeps gaps, drops what is no number, and says what it has no counterpart of', async () => {
+  it('keeps gaps, drops NaN values, and names the metrics that Prometheus lacks', async () => {
     const range = async () =>
       new Map([
         [1000, 1],
@@ -65,12 +65,12 @@ describe('history from Prometheus', () => {
   });
 });
 
-describe('a server', () => {
+describe('a Prometheus server', () => {
   it.each([
     ['<html>not found</html>', 404, /cannot be queried/],
     ['{"status":"success","data":{}}', 200, /its response is not in the Prometheus format/],
     ['{"status":"error","errorType":"bad_data","error":"parse error"}', 400, /it returned the error: parse error/],
-  ])('that answers %s is told as a failure', async (body, status, message) => {
+  ])('that answers %s is reported as a failure', async (body, status, message) => {
     const url = await answering(body, status);
     await expect(new PrometheusServer(url).version()).rejects.toMatchObject({
       message: expect.stringMatching(message) as string,
@@ -78,7 +78,7 @@ describe('a server', () => {
     });
   });
 
-  it('that is not there is told with its address', async () => {
+  it('that cannot be reached is reported with its address', async () => {
     const server = new PrometheusServer('http://127.0.0.1:1');
     await expect(server.version()).rejects.toMatchObject({ failure: { host: '127.0.0.1:1' } });
   });

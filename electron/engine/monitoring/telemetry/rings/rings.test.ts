@@ -16,7 +16,7 @@ function frame(atUnixMs: number, decidedUpTo: number | null): MetricFrame {
   return made;
 }
 
-describe('rings', () => {
+describe('the in-memory metric ring buffer', () => {
   it('keeps one value a second and forgets beyond its capacity', () => {
     const rings = new MetricRings(4);
     for (let second = 0; second < 6; second++) rings.append(frame(T + second * 1000, second));
@@ -48,7 +48,7 @@ describe('rings', () => {
     expect(rings.columns([decided], 2).series[decided]).toEqual([null, 1]);
   });
 
-  it('begins anew when the clock is set far back', () => {
+  it('starts over when the clock is set far back', () => {
     const rings = new MetricRings(5);
     rings.append(frame(T, 1));
     expect(rings.append(frame(T - 60_000, 2))).toBe(true);
@@ -66,7 +66,7 @@ describe('rings', () => {
     expect(rings.columns([decided], 3).series[decided]).toEqual([null, null, 2]);
   });
 
-  it('takes the same memory for ever, and gives back that of what is gone', () => {
+  it('uses constant memory, and frees that of series that are gone', () => {
     const rings = new MetricRings(10);
     for (let second = 0; second < 30; second++) rings.append(frame(T + second * 1000, second));
     const before = rings.bytes;
@@ -76,7 +76,7 @@ describe('rings', () => {
     expect([rings.bytes, rings.subjects()]).toEqual([0, []]);
   });
 
-  it('keeps positions and ballots to the last digit, and others without digits that they do not have', () => {
+  it('stores log positions exactly, and other metrics without spurious digits', () => {
     const rings = new MetricRings(2);
     const exact = frame(T, 2 ** 53 - 1);
     exact.put(host, { cpuRatio: 0.1 });
@@ -87,7 +87,7 @@ describe('rings', () => {
     });
   });
 
-  it('refuses figures that nobody has named', () => {
+  it('refuses an unknown metric or subject', () => {
     expect(() => frame(T, 1).put(host, { weight: 3 })).toThrow('no metric "weight"');
     expect(() => frame(T, 1).put('moon', {})).toThrow('no series of "moon"');
   });
@@ -100,7 +100,7 @@ describe('downsampling', () => {
     series: new Map([['a', Float64Array.from({ length }, (_, at) => values(at) ?? Number.NaN)]]),
   });
 
-  it('keeps a spike of one second and its floor', () => {
+  it('keeps a spike of one second, and the baseline around it', () => {
     const few = downsample(
       columns((at) => (at === 1234 ? 900 : 5)),
       600,
@@ -111,7 +111,7 @@ describe('downsampling', () => {
     expect(few.atUnixMs).toEqual(few.atUnixMs.toSorted((a, b) => a - b));
   });
 
-  it('averages the known values on request, but no ids', () => {
+  it('averages the known values on request, but never IDs', () => {
     const values = Float64Array.of(1, 2, 6, Number.NaN, 4, 5);
     const series = new Map([
       ['n-00000001/fsyncP99Ms', values],
@@ -150,7 +150,7 @@ describe('downsampling', () => {
     expect(few.series['a']?.slice(bucket, bucket + 4)).toEqual([null, null, 77, 1]);
   });
 
-  it('leaves half a bucket unknown, where it is', () => {
+  it('leaves the missing half of a bucket unknown, in the right position', () => {
     const few = downsample(
       columns((at) => ((at >= 1200 && at < 1206) || (at >= 2406 && at < 2412) ? null : 3)),
       600,
@@ -166,7 +166,7 @@ describe('downsampling', () => {
   });
 
   it.each([1, 2, 3, 4, 5])(
-    'of random series with gaps: highest kept, bounded, in time, nothing invented (seed %i)',
+    'of random series keeps the maximum, the size limit and the order, and invents no value (seed %i)',
     (seed) => {
       const random = new Random(seed);
       const next = () => random.next();
@@ -185,14 +185,14 @@ describe('downsampling', () => {
   );
 });
 
-describe('rates of counters', () => {
+describe('the rate of a counter', () => {
   it.each([
     ['first reading', null, null],
     ['a second later', { life: 'p1', total: 100, atUnixMs: 0 }, 200],
     ['another life', { life: 'p0', total: 100, atUnixMs: 0 }, null],
     ['counter fell', { life: 'p1', total: 900, atUnixMs: 0 }, null],
     ['no time between', { life: 'p1', total: 100, atUnixMs: 1000 }, null],
-  ])('%s', (_, before, rate) => {
+  ])('is known only for a later, higher reading of the same process: %s', (_, before, rate) => {
     expect(ratePerSecond(before, { life: 'p1', total: 300, atUnixMs: 1000 })).toBe(rate);
   });
 });

@@ -55,7 +55,7 @@ const reopen = () => {
 };
 
 describe('the history file', () => {
-  it('rolls seconds up: lowest, highest, mean; of a name the last; the open period included', () => {
+  it('rolls seconds up to minimum, maximum and mean, or the last value of an ID, also in the open period', () => {
     for (let second = 0; second < 25; second++) put(second, { fsyncP99Ms: second, believedLeader: second < 7 ? 1 : 2 });
     expect(steps(tens, 'fsyncP99Ms', 29)).toEqual([0, 9, 10, 19, 20, 24]);
     expect(steps(tens, 'fsyncP99Ms', 19, true)).toEqual([4.5, 4.5, 14.5, 14.5]);
@@ -89,7 +89,7 @@ describe('the history file', () => {
     expect([...file.reader.steps([`${key}/leader`], question).values()]).toEqual([Float64Array.of(0, 2)]);
   });
 
-  it('keeps gaps: a silent period and an unknown figure', () => {
+  it('keeps the gaps of a period without samples and of an unknown metric', () => {
     put(0, { fsyncP99Ms: 1 });
     for (let second = 1; second < 10; second++) put(second, { fsyncP99Ms: null });
     for (let second = 40; second < 51; second++) put(second, { fsyncP99Ms: 3 });
@@ -97,7 +97,7 @@ describe('the history file', () => {
     expect(seconds(0, 2)).toEqual([1, Number.NaN, Number.NaN]);
   });
 
-  it('goes on where it was left: what was open is rolled up from the seconds', () => {
+  it('resumes after a reopen, and rolls up the open period from the stored seconds', () => {
     for (let second = 0; second < 15; second++) put(second, { fsyncP99Ms: second });
     reopen();
     expect(file.subjects).toEqual(new Map([[node, 1]]));
@@ -129,7 +129,7 @@ describe('the history file', () => {
     expect(readdirSync(folder).some((name) => name.startsWith('history.db.aside-'))).toBe(true);
   });
 
-  it('keeps a file whose migration has to wait', () => {
+  it('is not set aside if its migration is blocked by a lock', () => {
     put(0, { fsyncP99Ms: 1 });
     file.close();
     const other = new DatabaseSync(path);
@@ -140,7 +140,7 @@ describe('the history file', () => {
     expect(seconds(0, 0)).toEqual([1]);
   });
 
-  it('sets the file of a later version aside, unharmed', () => {
+  it('is set aside unharmed if a later version wrote it', () => {
     put(0, { fsyncP99Ms: 1 });
     file.close();
     const later = new DatabaseSync(path);
@@ -177,7 +177,7 @@ describe('the history file', () => {
   });
 });
 
-describe('tiers', () => {
+describe('the history tier', () => {
   it.each([
     [60, 'seconds'],
     [3601, 'seconds'],
@@ -186,7 +186,7 @@ describe('tiers', () => {
     [86_411, 'minutes'],
     [14 * 86_400, 'minutes'],
     [30 * 86_400, 'hours'],
-  ])('%i seconds back: %s', (ageSeconds, name) => {
+  ])('for an age of %i seconds is %s', (ageSeconds, name) => {
     expect(historyTierForAge(ageSeconds).name).toBe(name);
   });
 });

@@ -16,7 +16,7 @@ const kept = (signature: Signature, entry: object, receivedAtUnixMs: number | nu
 const many = (signature: Signature, fromUnixMs: number) =>
   Array.from({ length: 2000 }, (_, at) => kept(signature, { startedAtUnixMs: fromUnixMs + at }));
 
-it('retains the newest entries within the bound, and the stop of a member however old it is', () => {
+it("the audit log on the hosts keeps the newest entries that fit, and a member's stop however old it is", () => {
   const stop = (nodeId: string) =>
     kept('signed', { startedAtUnixMs: 0, operation: { nodes: [{ nodeId, isStopped: true, atUnixMs: 0 }] } });
   const [ofMember, newer] = [stop('member'), many('signed', 1)];
@@ -25,7 +25,7 @@ it('retains the newest entries within the bound, and the stop of a member howeve
   expect(retained.length * 1024).toBeLessThan(MAX_AUDIT_LOG_BYTES);
 });
 
-it('keeps half of the space for signed entries', () => {
+it('the audit log on the hosts reserves half of its space for signed entries', () => {
   const retained = retainedAuditEntries([...many('signed', 0), ...many('unsigned', 1e6)], []);
   expect(retained.filter(({ sealed }) => sealed?.signature === 'signed')).toHaveLength(384);
   expect(retained).toHaveLength(768);
@@ -39,15 +39,15 @@ it.each<[Signature, number, Signature, boolean]>([
   ['signed', 1, 'unsigned', true],
   ['unsigned', 3, 'unsigned', true],
   ['unsigned', 2, 'unsigned', false],
-])('%s version %i replaces %s version 2: %s', (found, version, known, replaces) => {
+])("an audit entry's %s version %i replaces the %s version 2: %s", (found, version, known, replaces) => {
   expect(supersedesAuditEntry(kept(found, { version }), kept(known, { version: 2 }))).toBe(replaces);
 });
 
-it("lets no unsigned line replace this console's own entry", () => {
+it("an unsigned audit entry never replaces this console's own entry", () => {
   expect(supersedesAuditEntry(kept('unsigned', { version: 3 }), kept('unsigned', { version: 2 }, null))).toBe(false);
 });
 
-it('lets no entry excuse the future', () => {
+it('an audit entry cannot extend its operation into the future by claiming a later end', () => {
   const operation = { nodes: [], activeUntilUnixMs: 1e13 };
   const log = [null, 1e13].map((endedAtUnixMs) =>
     kept('unsigned', { startedAtUnixMs: 0, endedAtUnixMs, operation }, 50),

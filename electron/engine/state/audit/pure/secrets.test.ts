@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { withoutSecrets } from './secrets.ts';
 
-it.each(['expired token: INC-4711', 'leaked secret: see CHG-12345, rotated'])('keeps the reason "%s"', (text) =>
+it.each(['expired token: INC-4711', 'leaked secret: see CHG-12345, rotated'])('redaction keeps "%s"', (text) =>
   expect(withoutSecrets(text)).toBe(text),
 );
 
@@ -16,4 +16,4 @@ it.each([
   ['token: ABC-4711-x9f3', 'token: [removed]'],
   ['token=INC-4711', 'token=[removed]'],
   ['--token INC-4711', '--token [removed]'],
-])('removes the secret from "%s"', (text, left) => expect(withoutSecrets(text)).toBe(left));
+])('redaction removes the secret from "%s"', (text, left) => expect(withoutSecrets(text)).toBe(left));

@@ -25,7 +25,7 @@ function judge(one: ClusterHistory, other: ClusterHistory, samples: Samples = []
   return compareRecords(low, high, evidence) > 0 ? 'first' : 'second';
 }
 
-describe('the order of two records', () => {
+describe('comparing two cluster records', () => {
   it.for<[string[], string[], string]>([
     [[], [], 'second'],
     [['2a'], ['2b'], 'second'],
@@ -36,7 +36,7 @@ describe('the order of two records', () => {
     [['2!', '3a!'], ['2a!'], 'first'],
     [['2a!'], ['2b!'], 'rivals'],
     [['2a!'], ['2b', '3b!'], 'rivals'],
-  ])('of %j and, with a higher number, %j: %s', ([one, other, result]) => {
+  ])('with the generations %j and, at a higher sequence number, %j gives: %s', ([one, other, result]) => {
     expect(judge(history(...one), history(...other))).toBe(result);
   });
 
@@ -47,14 +47,14 @@ describe('the order of two records', () => {
     expect(judge(history('2a'), history('2b'), [{ generation: 2, hasServed: true }])).toBe('second');
   });
 
-  it('believes only a signed record that an abandoned attempt has committed', () => {
+  it('accepts that an abandoned attempt has committed only from a signed record, not from a node', () => {
     const name = { number: 2, startedAtUnixMs: 'a'.charCodeAt(0) };
     const later = { ...history(), abandoned: [name] };
     const reports = [{ generation: 2, generationStartedAtUnixMs: name.startedAtUnixMs, hasServed: true }];
     expect([judge(history('2a'), later, reports), judge(history('2a!'), later)]).toEqual(['second', 'first']);
   });
 
-  it('follows the choice between rivals', () => {
+  it('prefers the record that has given up the rival generation', () => {
     const givenUp = [{ number: 3, startedAtUnixMs: 'b'.charCodeAt(0) }];
     expect(judge({ ...history('2a!'), givenUp }, history('2b', '3b!'))).toBe('first');
   });

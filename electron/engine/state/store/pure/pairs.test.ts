@@ -23,7 +23,7 @@ const pair = (source: string, standby: string, stage: Pair['stage']): Pair => ({
 const cluster = (name: string, pairs: Pair[]) => ({ ...side(name), createdAtUnixMs: 1, pairs });
 const rolesOf = (pairs: Pair[], names: string) => names.split(' ').map((name) => pairRoleOf(cluster(name, pairs)));
 
-describe('the pairs of a service', () => {
+describe('the stored source and standby pairs of a service', () => {
   const promoted = [pair('a', 'b', 'promoted'), pair('a', 'c', 'following')];
 
   it('give a role to each side, and none to another cluster', () => {
@@ -44,7 +44,7 @@ describe('the pairs of a service', () => {
     expect(mergePairs(copies.toReversed())).toEqual([copies[0]]);
   });
 
-  it('swap the roles on the way back, even if an older copy is merged afterwards', () => {
+  it('swap the roles when the old source follows its successor, even if an older copy is merged later', () => {
     const back = beginPair({ ...cluster('a', promoted), createdAtUnixMs: 2 }, side('b'));
     const pairs = mergePairs([...back, ...promoted]);
     expect(rolesOf(pairs, 'a b')).toEqual(['standby', 'source']);

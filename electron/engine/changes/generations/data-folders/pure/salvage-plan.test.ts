@@ -33,7 +33,7 @@ function plan(...disks: SalvagedDisk[]) {
   };
 }
 
-describe('the log that a recovery makes of several disks', () => {
+describe('the log that a recovery merges from several disks', () => {
   it('begins with the newest snapshot, and fills the gaps of one disk from another', () => {
     const damaged = disk(1, '11..14,16..20', { snapshot: { slot: 10, file: '' }, isWhole: false });
     expect(plan(damaged, disk(2, '1..17'))).toMatchObject({
@@ -45,7 +45,7 @@ describe('the log that a recovery makes of several disks', () => {
     });
   });
 
-  it('has all values of its disks only if no gap ends it', () => {
+  it('counts as containing all values of its disks only if no gap ends it early', () => {
     const within = (...disks: SalvagedDisk[]) => disksWithinPlan(disks, planSalvage(disks, configurationOf([1, 2, 3])));
     expect(within(disk(1, '1..3,5..9'), disk(2, '1..4'))).toHaveLength(2);
     expect(within(disk(1, '1..3,5..9'), disk(2, '1..2'))).toEqual([]);
@@ -78,7 +78,7 @@ describe('the log that a recovery makes of several disks', () => {
     expect(plan(disk(1, '50..60'))).toMatchObject({ upTo: 0, knownUpTo: 60 });
   });
 
-  it('is complete only for a quorum of the newest members, and of those that may have followed', () => {
+  it('is complete only with the disks of a quorum of the newest configuration, and of any proposed one', () => {
     const knowing = (slots: number[], isChosen: boolean) =>
       disk(1, '1..5', { configurations: [{ configuration: configurationOf(slots, 2), isChosen }] });
     const second = disk(2, '1..3');
@@ -94,23 +94,23 @@ it.each([
   ['the disk that its peer knows', 'b', 20, true],
   ['a disk that was set up again', 'c', 20, false],
   ['an older copy', 'b', 19, false],
-])('judges whether anything can be missing with %s', (_, incarnation, syncedUpTo, isComplete) => {
+])('a merged log is complete only if each disk is as its peers knew: %s', (_, incarnation, syncedUpTo, isComplete) => {
   const witness = disk(1, '1..5', { peerMarks: { 2: { incarnation: 'b', syncedUpTo: 20 } } });
   expect(plan(witness, disk(2, '1..3', { mark: { incarnation, syncedUpTo } })).isComplete).toBe(isComplete);
 });
 
-describe('logs that are known to differ', () => {
+describe('in a recovery, logs that are known to differ', () => {
   const odd = disk(1, '1..9', { differsAt: 4 });
   const unusedIn = ({ unused }: Pick<ReturnType<typeof plan>, 'unused'>) =>
     unused.map((one) => `${one.disk.memberSlot} ${one.why}`);
 
-  it('are used without the one that differs from the majority, and the result is never complete', () => {
+  it('are merged without the log that differs from the majority, and the result is never complete', () => {
     const made = plan(odd, disk(2, '1..5'), disk(3, '1..5'));
     expect(made).toMatchObject({ takes: ['1..5', ''], upTo: 5, isComplete: false });
     expect(unusedIn(made)).toEqual(['1 odd']);
   });
 
-  it('yield only the differing log, if no other disk has usable data', () => {
+  it('yield the log that differs from the majority only if no other disk has usable data', () => {
     expect(plan(odd, disk(2, '8..12'))).toMatchObject({ takes: ['1..9'], upTo: 9, isComplete: false });
     const seed = disk(0, '', { snapshot: { slot: 2, file: '' } });
     expect(planSalvage([odd, seed], configurationOf([1, 2, 3]), { seedSlot: 2 }).upTo).toBe(9);

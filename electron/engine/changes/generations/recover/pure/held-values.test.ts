@@ -37,7 +37,7 @@ it.for<[string, Partial<SalvageSurvey>, object | null]>([
   ],
   ['a log that ends before the snapshot', { chosen: [range(1, 49)] }, all],
   ['the same slots of another generation', { ...ahead.survey, generationId: 'c-aaaaaaaa/2/5' }, all],
-])('a host that has %s gets only what it lacks', ([, own, lacking]) => {
+])('a recovery stages only the missing values on a host that has %s', ([, own, lacking]) => {
   const plan = planSalvage([ahead], firstConfiguration([member]));
   expect(partsNotHeld(plan, [diskWith(own)])).toEqual(lacking === null ? [] : [{ disk: ahead, ...lacking }]);
 });

@@ -63,7 +63,7 @@ const system = (probe: Partial<HostProbeResult>, limit: { memoryLimitBytes?: num
 const verdictsOf = (items: readonly { check: string; verdict: string }[]) =>
   Object.fromEntries(items.filter((item) => item.verdict !== 'pass').map((item) => [item.check, item.verdict]));
 
-it('names SELinux and fapolicyd only where they are in the way', () => {
+it('the host check reports SELinux and fapolicyd only if they would obstruct a node', () => {
   const rhel = { selinux: 'enforcing', selinuxLogin: 'unconfined_t', selinuxLabel: '' } as const;
   expect(confinementChecks({})).toEqual([]);
   expect(verdictsOf(confinementChecks({ ...rhel, fapolicyd: 'allows' }))).toEqual({});
@@ -84,24 +84,24 @@ it('names SELinux and fapolicyd only where they are in the way', () => {
   expect(strict.flatMap(({ fix }) => fix?.commands ?? [])).toEqual(['setsebool -P deny_execmem off']);
 });
 
-describe('judging a disk', () => {
-  it('passes a good one', () => expect(verdictsOf(disk({}))).toEqual({}));
+describe('the disk checks of a host', () => {
+  it('all pass for a good disk', () => expect(verdictsOf(disk({}))).toEqual({}));
 
-  it('warns of a rotating disk, unless it is virtual', () => {
+  it('warn of a rotating disk, unless it is virtual', () => {
     expect(verdictsOf(disk({ isRotational: true }))).toEqual({ disk: 'warn' });
     // Virtual disks report that they rotate, whatever they are.
     expect(verdictsOf(disk({ isRotational: true, disk: 'vda', model: null }))).toEqual({});
     expect(verdictsOf(disk({ isRotational: true, disk: 'sda', model: 'QEMU HARDDISK' }))).toEqual({});
   });
 
-  it('warns or fails if syncs are slow compared with the timeouts', () => {
+  it('warn or fail if syncs are slow compared with the timeouts', () => {
     expect(diskSyncLimitsMs(limits)).toEqual({ good: 25, bearable: 100 });
     const of = (p99Ms: number) => verdictsOf(hostDiskChecks(good, { p50Ms: 1, p99Ms, count: 95 }, limits));
     expect([of(25), of(26), of(101)]).toEqual([{}, { 'disk sync': 'warn' }, { 'disk sync': 'fail' }]);
     expect(verdictsOf(hostDiskChecks(good, null, limits))).toEqual({ 'disk sync': 'unknown' });
   });
 
-  it('reports a failing or worn drive from SMART, and unknown without SMART data', () => {
+  it('report a failing or worn drive from SMART, and unknown without SMART data', () => {
     const table = [{ id: 197, name: 'Current_Pending_Sector', raw: { value: 8 } }];
     const worn = { smart_status: { passed: true }, nvme_smart_health_information_log: { percentage_used: 97 } };
     expect(verdictsOf(disk({}, { drives: [drive({ smart_status: { passed: false } })] }))).toEqual({
@@ -115,8 +115,8 @@ describe('judging a disk', () => {
   });
 });
 
-describe('judging a system', () => {
-  it('passes a good one', () => expect(verdictsOf(system({}))).toEqual({}));
+describe('the system check of a host', () => {
+  it('passes for a good system', () => expect(verdictsOf(system({}))).toEqual({}));
 
   it('offers a fix, with its commands, for each finding that has one', () => {
     const items = system({
@@ -156,8 +156,8 @@ describe('judging a system', () => {
   });
 });
 
-describe('judging clocks', () => {
-  it('compares with the median, so that the console may be the one that is wrong', () => {
+describe('the clock check of a host', () => {
+  it('compares with the median of the hosts, so that a wrong clock on the console does not matter', () => {
     const offsets = [600_000, 600_010, 600_020, null];
     const median = medianClockOffset(offsets);
     expect(median).toEqual({ medianOffsetMs: 600_010, comparedHosts: 3 });
@@ -167,12 +167,12 @@ describe('judging clocks', () => {
     expect(wrong).toMatchObject({ verdict: 'fail', found: '-10 min from the median of 3 hosts' });
   });
 
-  it("compares two hosts with this computer's clock", () => {
+  it("compares with this computer's clock if there are only two hosts", () => {
     const median = medianClockOffset([600_000, 0]);
     expect(hostClockChecks({ ...median, offsetMs: 600_000 }, good)[0]).toMatchObject({ verdict: 'fail' });
   });
 
-  it('offers to start a service that is installed', () => {
+  it('offers to start a time service that is installed but not running', () => {
     const idle = { service: null, isSynchronised: null, installed: 'systemd-timesyncd' };
     const items = hostClockChecks({ offsetMs: 0, medianOffsetMs: 0, comparedHosts: 1 }, { ...good, clock: idle });
     expect(items[1]).toMatchObject({
@@ -182,7 +182,7 @@ describe('judging clocks', () => {
   });
 });
 
-describe('judging calls', () => {
+describe('the check of a link between hosts', () => {
   const link = { fromHostId: 'h-a', toHostId: 'h-b', port: 2380, why: null };
   const call = (
     state: 'open' | 'other' | 'refused' | 'timeout' | 'reset' | 'unresolved',
@@ -221,7 +221,7 @@ describe('judging calls', () => {
     expect(linkCheck({ ...slow, heartbeatMs: 410 })).toMatchObject({ verdict: 'pass' });
   });
 
-  it('does not blame a firewall where nothing could listen', () => {
+  it('does not blame a firewall if the test listener could not start', () => {
     const taken = { ...link, listener: 'taken', why: 'Address already in use' } as const;
     expect(linkCheck({ ...taken, call: call('other', [1]) })).toMatchObject({ verdict: 'pass' });
     expect(linkCheck({ ...link, listener: 'none', why: 'no perl', call: call('refused') })).toMatchObject({
@@ -231,7 +231,7 @@ describe('judging calls', () => {
   });
 });
 
-it('a host fails if its check was cut off', () => {
+it('a host check fails if its script was cut off', () => {
   const why = { problem: 'the script was cut off', command: 'sh -s (preflight)', nextStep: 'Try again.' };
   expect(unresponsiveHostChecks({ address: 'db1', port: 22 } as HostView, why).at(-1)).toMatchObject({
     verdict: 'fail',

@@ -105,13 +105,13 @@ test('a revision that the current history has not archived is not taken from a d
   expect(route(revision(26), forkedStore({ isShared: false }))).toEqual(['discarded', undefined, 28]);
 });
 
-test('an older backup stands in for a bad one, as far as the pieces reach', () => {
+test('a replay plan falls back from a damaged backup to an older one, as far as archived segments reach', () => {
   const usable = { ...store, backups: store.backups.slice(0, 1) };
   expect(route(revision(35), store, usable)).toEqual(['backup at 1', 20, 30, 40]);
   expect(route(revision(65), store, usable)).toEqual(['logMissing', 40, undefined]);
 });
 
-test('the latest moment is refused if its piece is bad, and does not become an earlier one', () => {
+test('a restore to the latest point is refused if the last segment is damaged, instead of ending earlier', () => {
   expect(route(latest, store, { ...store, pieces: store.pieces.slice(0, -1) })).toEqual([
     'logMissing',
     1030,
@@ -119,7 +119,7 @@ test('the latest moment is refused if its piece is bad, and does not become an e
   ]);
 });
 
-test('a recovery counts before the lost majority that went on beside it', () => {
+test('a replay plan prefers the recovered generation to the lost majority that kept writing beside it', () => {
   const both = { ...store, pieces: [...store.pieces, segment(12, [71, 80])] };
   expect([route(time(10.5), both), route(latest, both)]).toEqual([
     ['backup at 10', 40],
@@ -127,12 +127,12 @@ test('a recovery counts before the lost majority that went on beside it', () => 
   ]);
 });
 
-test('a generation that was abandoned is not the latest', () => {
+test('a restore to the latest point ignores a generation that was abandoned', () => {
   const abandoned = { ...store, pieces: [...store.pieces.slice(0, -1), segment(12, [71, 80])] };
   expect(route(latest, abandoned)).toEqual(['backup at 6', 70, 80]);
 });
 
-test('the backup of an earlier release gives only its own revision', () => {
+test('a backup from an earlier release can be restored only to its own revision', () => {
   const old = { backups: [{ name: 'old', createdAtUnixMs: 0, revision: 7 }], pieces: [] };
   expect([route(revision(7), old), route(latest, old), route(time(1), old)]).toEqual([
     ['old'],
@@ -141,7 +141,7 @@ test('the backup of an earlier release gives only its own revision', () => {
   ]);
 });
 
-test('a backup that is dated in the future neither ends the way to a time nor hides a gap', () => {
+test('a backup that is dated in the future neither cuts short the replay to a time nor hides a gap', () => {
   const backups = [backup(1, 10), backup(70, 15)];
   const pieces = [segment(2, [11, 20]), segment(20, [21, 30]), segment(50, [31, 40])];
   expect(route(time(45), { backups, pieces })).toEqual(['backup at 1', 20, 30, 40]);

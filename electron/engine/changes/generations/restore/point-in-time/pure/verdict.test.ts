@@ -37,7 +37,7 @@ it.each<[string, Partial<RehearsalEvidence>, Partial<RehearsalClusterFacts>, str
   expect(problems.map(({ kind }) => kind)).toEqual(kinds);
 });
 
-it('says that an unknown cluster was not compared', () => {
+it('a rehearsal notes that it made no comparison if the console does not know the cluster', () => {
   expect(rehearsalVerdictOf({ ...usual, ...old, cluster: null })).toEqual({
     problems: [],
     notes: [expect.stringContaining('not compared')],
