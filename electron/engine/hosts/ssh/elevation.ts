@@ -5,6 +5,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { PassThrough, Readable } from 'node:stream';
+import { OWN_SUDO_PREFIX } from './basics/own-marks.ts';
 import { withShellUnlessScript, type ShellCommand, ShellFragment, sh } from './basics/shell-command.ts';
 import type { ExecOptions, ExecResult } from './command-run.ts';
 import type { HostConnection } from './connection.ts';
@@ -95,7 +96,7 @@ function sudoCommand(
   command: ShellCommand,
   { password, needsTerminal }: Extract<PrivilegeElevation, { kind: 'sudo' }>,
 ): ShellCommand {
-  const inner = fragment(withShellUnlessScript(command));
+  const inner = fragment(sh`${OWN_SUDO_PREFIX} ${fragment(withShellUnlessScript(command))}`);
   // -k ignores a recently entered password, so that sudo always reads the password that is sent.
   const whole = password === null ? sh`sudo -n -- ${inner}` : sh`sudo -k -S -p '' -- ${inner}`;
   if (!needsTerminal) return whole;

@@ -2,6 +2,7 @@
  * Builds commands for a host's shell. Only the `sh` template can create a `ShellCommand`, and it quotes all values.
  * So no unquoted value can reach a shell by accident.
  */
+import { LOG_OWN_LOGIN } from './own-marks.ts';
 import { OUTPUT_MARKER, PID_MARKER } from './own-output.ts';
 
 declare const shellCommandBrand: unique symbol;
@@ -50,13 +51,13 @@ export function withShellUnlessScript(command: ShellCommand): ShellCommand {
 /**
  * Runs `command` with /bin/sh, whatever the login shell is, and prints the marker before its output. The login shell
  * only sees plain words and single quotes around harmless characters. Others are not safe: csh ends a quote at a
- * newline and replaces `!` in it, and fish interprets `\\`.
+ * newline and replaces `!` in it, and fish interprets `\\`. `isFirst`: no command has run on this connection yet.
  */
-export function wrapForLoginShell(command: ShellCommand): string {
+export function wrapForLoginShell(command: ShellCommand, { isFirst = false } = {}): string {
   const isPlain = command === scriptFromStdin || !/['\\!\n\r]/.test(command);
   const program = isPlain ? (command === scriptFromStdin ? command : `/bin/sh -c '${command}'`) : decoding(command);
   // Get the shell's process id from a child's `$PPID`, because fish has no `$$`.
-  return `/bin/sh -c 'echo ${PID_MARKER} $PPID'; echo ${OUTPUT_MARKER}; exec ${program}`;
+  return `/bin/sh -c 'echo ${PID_MARKER} $PPID${isFirst ? `; ${LOG_OWN_LOGIN}` : ''}'; echo ${OUTPUT_MARKER}; exec ${program}`;
 }
 
 /** Characters that a login shell might change are written as `\\0` and octal digits. /bin/sh decodes them. */

@@ -25,13 +25,16 @@ export function openSshLink({ control, process, host }: OpenSshLinkOptions): Ssh
   // End the channels after the close listeners have run, because interrupted commands need the reason for the close.
   void ended.then(() => setImmediate(() => channels.end()));
   socket.on('error', () => {});
+  let isFirst = true;
   return {
     start: async (command) => {
       const fail = (cause: unknown): never => {
         throw commandNotStartedError({ host, command }, cause);
       };
       const channel = await channels.open('session').catch(fail);
-      if (await channel.request('exec', wrapForLoginShell(command))) return channel;
+      const wrapped = wrapForLoginShell(command, { isFirst });
+      isFirst = false;
+      if (await channel.request('exec', wrapped)) return channel;
       channel.close();
       return fail(new Error('the host refused to run a command'));
     },

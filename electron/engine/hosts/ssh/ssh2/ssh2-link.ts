@@ -28,11 +28,15 @@ export function ssh2Link(client: Client, host: string): SshLink {
   client.on('close', () => (ending ??= { cause: undefined }));
   // Count any received data as a sign of life. ssh2 counts only keepalive replies, which may queue behind a download.
   innerOf(client)._sock?.on('data', innerOf(client)._resetKA);
+  let isFirst = true;
   return {
     start: (command) =>
       openChannel(
-        (answer) => client.exec(wrapForLoginShell(command), answer),
-        (channel) => watch(channel, client),
+        (answer) => client.exec(wrapForLoginShell(command, { isFirst }), answer),
+        (channel) => {
+          isFirst = false;
+          return watch(channel, client);
+        },
       ).catch((cause: unknown) => Promise.reject(commandNotStartedError({ host, command }, cause))),
     openShell: ({ columns, rows }) =>
       openChannel(

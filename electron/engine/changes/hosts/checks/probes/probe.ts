@@ -7,6 +7,7 @@ import * as z from 'zod';
 import type { Drive } from '../../../../../../cluster-node/shared/contract/host/hardware.ts';
 import { hostLayout, hostPaths } from '../../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { parseSmartctlDrive, smartctlArguments } from '../../../../../../cluster-node/shared/formats/smartctl.ts';
+import { OWN_SUDO_PREFIX } from '../../../../hosts/ssh/basics/own-marks.ts';
 import { type FileSystemInfo, diskShellFunction, parseFileSystemInfo } from '../../../../hosts/registry/disk.ts';
 import {
   parseKibibytes,
@@ -32,7 +33,7 @@ data=${dataDir === null ? '$HOME' : shellQuote(dataDir)}
 say() { printf '%s=%s\\n' "$1" "$(printf '%s' "$2" | tr '\\n' ' ')"; }
 if [ "$(id -u)" = 0 ]; then rights=root; root() { "$@"; }
 elif ! command -v sudo >/dev/null 2>&1; then rights=none; root() { false; }
-elif sudo -n true </dev/null >/dev/null 2>&1; then rights=sudo; root() { sudo -n "$@"; }
+elif sudo -n true </dev/null >/dev/null 2>&1; then rights=sudo; root() { sudo -n ${OWN_SUDO_PREFIX.join(' ')} "$@"; }
 elif sudo -n -l 2>&1 </dev/null | grep -Eq '(password|authentication) is required'; then rights=password; root() { false; }
 else rights=none; root() { false; }; fi
 say rights $rights
