@@ -87,7 +87,7 @@ const nodeOrdersWithin = {
   'server/api': ['services', 'limits', 'accounting', 'identity', 'transport', 'backend'],
   'server/api/services': ['administration', 'health', 'watch', 'lock', 'lease', 'kv', 'inspection', 'basics'],
   'server/api/transport': ['http', 'grpc', 'http2'],
-  monitoring: ['hardware', 'growth', 'recorder', 'metrics'],
+  monitoring: ['hardware', 'changes', 'growth', 'recorder', 'metrics'],
   shared: ['migrations', 'judgement', 'formats', 'contract', 'basics'],
   'shared/contract': ['calls', 'services', 'faults', 'clients', 'cluster', 'host', 'common', 'etcd'],
 };

@@ -149,3 +149,18 @@ test("how a run ended is derived from its last lines, the boot ID and the kernel
     agoMs: 500,
   });
 });
+
+test('a flood of changes is cut off with one note, and limits neither other kinds nor later changes', async () => {
+  for (let count = 0; count < 100; count++) recorder.change({ kind: 'firewall', text: `rule ${count}` });
+  expect(recorder.change({ kind: 'mount', text: 'a mount' })).toBe(true);
+  now = later(300_000);
+  expect(recorder.change({ kind: 'firewall', text: 'a later rule' })).toBe(true);
+  await recorder.written();
+  const { events } = await read();
+  expect(events.flatMap(({ change }) => change?.text ?? []).slice(59)).toEqual([
+    'rule 59',
+    expect.stringContaining('too many changes'),
+    'a mount',
+    'a later rule',
+  ]);
+});

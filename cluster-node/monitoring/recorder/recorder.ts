@@ -17,6 +17,7 @@ import {
   MAX_RECORDED_TRAFFIC_ROWS,
   type ClientTraffic,
 } from '../../shared/contract/clients/traffic.ts';
+import type { ObservedChange } from '../../shared/contract/common/observed-change.ts';
 import type { SystemError } from '../../shared/contract/common/system-error.ts';
 import { createTransitionCounter } from '../../shared/migrations/sample-transitions.ts';
 import { AnomalyDetector, hasAnomalyTransition } from '../../shared/judgement/anomalies.ts';
@@ -42,6 +43,8 @@ const SYNC_MS = 9500;
 /** Each write costs at least a page on the disk. After a crash, unwritten minutes are rebuilt from `tens`. */
 const MINUTES_PER_WRITE = 15;
 const MAX_TEXT_LENGTH = 1000;
+/** For each kind, so that a program that keeps changing something cannot displace other events. */
+const CHANGE_LIMIT = { count: 60, perMs: 300_000 };
 
 export type NewRecorderEvent = Omit<RecordedEvent, 'atUnixMs'> & {
   readonly kind: RecorderEventKind | NodeEvent['kind'];
@@ -63,6 +66,7 @@ export class FlightRecorder {
     this.#tracks[tier].add(formatFlightRecordLine(stamp, packSample(sample)));
     if (tier === 'minutes') this.#details.endMinute();
   });
+  readonly #changeCounts = new Map<ObservedChange['kind'], { readonly sinceMs: number; count: number }>();
   #unsyncedMs = 0;
   #writing: Promise<void> | null = null;
   #hasNews = false;
@@ -107,6 +111,19 @@ export class FlightRecorder {
     this.#detector.takeEvent(event);
     this.#add('events', { ...event, text: event.text.slice(0, MAX_TEXT_LENGTH) });
     this.#write();
+  }
+
+  /** Records a change that happened `agoMs` ago. false: there have been too many of its kind lately. */
+  change(given: ObservedChange, agoMs = 0): boolean {
+    const [{ kind }, nowMs] = [given, this.#now().uptimeMs];
+    const last = this.#changeCounts.get(kind);
+    const recent = last && nowMs - last.sinceMs < CHANGE_LIMIT.perMs ? last : { sinceMs: nowMs, count: 0 };
+    this.#changeCounts.set(kind, recent);
+    const excess = ++recent.count - CHANGE_LIMIT.count;
+    const tooMany = { kind, text: `too many changes of the kind "${kind}" followed, so some were not recorded` };
+    const change = excess > 0 ? tooMany : { ...given, text: given.text.slice(0, MAX_TEXT_LENGTH) };
+    if (excess <= 1) this.event({ kind: 'change', text: `saw a change: ${change.text}`, ms: agoMs, change });
+    return excess <= 0;
   }
 
   sample(measured: UntimedSample): void {

@@ -20,6 +20,8 @@ import type { KeyValueMachine } from '../../kv/machine.ts';
 import { txnHasPut } from '../../kv/transaction.ts';
 import { WatchRegistry } from '../../kv/watches.ts';
 import type { ClientMeter } from '../../monitoring/metrics/clients/client-meter.ts';
+import type { FlightRecorder } from '../../monitoring/recorder/recorder.ts';
+import type { ObservedChange } from '../../shared/contract/common/observed-change.ts';
 import type { NodeStorage } from '../../storage/storage.ts';
 import type { LoadedNodeConfig } from '../startup/load-config.ts';
 import { peerReleaseNeededFor, upgradeRefusalOf } from '../api/services/basics/upgrade-guard.ts';
@@ -85,6 +87,7 @@ export interface NodeApiBackendDeps {
   readonly memberChanges: Pick<MemberChangeForwarder, 'request'>;
   /** Without the saved ages, periodic compaction starts over at each restart. */
   readonly revisionAges?: RevisionAgeStore;
+  readonly recorder?: Pick<FlightRecorder, 'change'>;
   readonly revoked?: () => readonly RevokedCertificate[];
   readonly service?: ClientApiBackend['service'];
   /** Whether a former source may still renew a lease whose time is up here. */
@@ -413,6 +416,10 @@ export class NodeClientApiBackend implements ClientApiBackend {
 
   observe(kind: 'write' | 'read', latencyMs: number): void {
     this.#deps.meters.observe(kind, latencyMs);
+  }
+
+  onChanged(change: ObservedChange): void {
+    this.#deps.recorder?.change(change);
   }
 
   onWriteFailed(reason: NodeUnavailableError['reason']): void {

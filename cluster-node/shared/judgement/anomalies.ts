@@ -28,6 +28,7 @@ const routineEvents: ReadonlySet<string> = new Set([
   'snapshotTaken',
   'alarmStands',
   'busyNeighbour',
+  'change',
   'slowSync',
   'loopPaused',
   'writesFailed',

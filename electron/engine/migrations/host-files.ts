@@ -1,4 +1,5 @@
 /** Files that earlier releases left on hosts, as today's plans see them. */
+import { compareReleases } from '../../contract/changes/downgrade.ts';
 import type { ObservedFileEntry } from '../changes/install/plan/observed-host.ts';
 import type { FileOwnerAndMode } from '../changes/install/plan/resources.ts';
 
@@ -7,6 +8,9 @@ const RETIRED_LINES = /,\n {2}"leaseReads": null(?=,?\n)|^(?: {2}"note": "|# )A 
 
 /** A node's file as today's release would have written it. */
 export const migrateNodeFileText = (text: string): string => text.replace(RETIRED_LINES, '');
+
+/** A node of an earlier release does not use these units, so a plan must not count them as missing. */
+export const usesFirewallReader = (release: string): boolean => compareReleases(release, '0.9.0') >= 0;
 
 /**
  * Earlier releases uploaded a seed as root, readable by all. It counts as having the wanted owner and mode, because the

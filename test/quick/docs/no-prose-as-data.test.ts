@@ -9,7 +9,7 @@ const root = join(import.meta.dirname, '../../..');
 /** The files in which text that is not ours becomes a type, by who wrote the text. */
 const readersOf = {
   smartctl: ['smartctl.ts'],
-  Linux: ['descriptor-monitor.ts'],
+  Linux: ['descriptor-monitor.ts', 'kernel-tables.ts'],
   systemd: ['unit-status.ts'],
   zpool: ['devices/zfs.ts'],
   'the makers of disks': ['hardware/controllers.ts', 'disk-items.ts'],

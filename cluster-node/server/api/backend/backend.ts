@@ -8,6 +8,7 @@ import type { MemberChangeOutcome } from '../../../shared/contract/calls/member-
 import type { MemberAddress } from '../../../shared/contract/cluster/node-config.ts';
 import type { PeerRelease } from '../../../shared/contract/cluster/peer-release.ts';
 import type { EncodedAuthor } from '../../../shared/contract/clients/stamp.ts';
+import type { ObservedChange } from '../../../shared/contract/common/observed-change.ts';
 import type { KvOperation } from '../../../kv/command.ts';
 import type { KvOperationResult } from '../../../kv/execute.ts';
 import type { KeyValueMachine } from '../../../kv/machine.ts';
@@ -174,6 +175,8 @@ export interface ClientApiBackend {
   readonly meter: ClientMeter;
   /** Counts an acknowledged write or an answered read of keys. */
   observe(kind: 'write' | 'read', latencyMs: number): void;
+  /** A client has changed users, roles or members. */
+  onChanged?(change: ObservedChange): void;
   /** Counts a write that failed before it reached `propose`, which counts its own failures. */
   onWriteFailed(reason: UnavailableReason): void;
 }

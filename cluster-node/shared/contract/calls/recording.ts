@@ -13,6 +13,7 @@ import {
 } from '../clients/client-calls.ts';
 import { clientTrafficSchema } from '../clients/traffic.ts';
 import { exitReasonSchema } from '../common/exit-codes.ts';
+import { observedChangeSchema } from '../common/observed-change.ts';
 import { formatBytes, formatPercent } from '../common/wording.ts';
 import { hostFindingSchema } from '../host/host-report.ts';
 import { revisionStampSchema } from '../clients/stamp.ts';
@@ -326,6 +327,7 @@ export type RecorderEventKind =
   | 'alarmStands'
   | 'busyNeighbour'
   | 'massDeletion'
+  | 'change'
   | 'hostFinding'
   | 'hostMended'
   | 'recordLost';
@@ -351,6 +353,8 @@ export const recordedEventSchema = z.object({
   neighbour: neighbourProcessSchema.optional().catch(undefined),
   /** Only `massDeletion` has this. */
   deletion: massDeletionSchema.optional().catch(undefined),
+  /** Only `change` has this. `ms` is the time since the change. */
+  change: observedChangeSchema.optional().catch(undefined),
   /** Only `hostFinding` and `hostMended` have this. */
   finding: hostFindingSchema.optional().catch(undefined),
   /** Fields of a `NodeEvent`, as the admin socket gives them. */

@@ -25,6 +25,8 @@
  *   /run/synod_send-<nodeId>.sock                      where the node has its backups sent to a folder
  *   /etc/systemd/system/synod_storage-<nodeId>{.socket,@.service}
  *   /run/synod_storage-<nodeId>.sock                   where the node asks for the state of mirrors and pools
+ *   /etc/systemd/system/synod_firewall-<nodeId>{.socket,@.service}
+ *   /run/synod_firewall-<nodeId>.sock                  where the node learns of changes to the firewall
  *   /run/synod_packets-<nodeId>/<faultId>.json         only during a fault in the kernel
  */
 export const HOME_INSTALL_FOLDER = '.synod';
@@ -219,6 +221,9 @@ export const backupSenderUnits = (nodeId: string) => socketUnits(`synod_send-${n
 
 /** The units that run contract/host/storage-tools.ts as root for a node in `system`. */
 export const storageReaderUnits = (nodeId: string) => socketUnits(`synod_storage-${nodeId}`);
+
+/** The units that run `nft monitor` as root for a node in `system`. */
+export const firewallReaderUnits = (nodeId: string) => socketUnits(`synod_firewall-${nodeId}`);
 
 function socketUnits(name: string): SocketUnits {
   return {

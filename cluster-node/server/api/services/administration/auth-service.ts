@@ -17,6 +17,7 @@ import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.
 import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
 import { type Decoder, unaryMethod, methodsOf } from '../basics/unary-method.ts';
 import { proposeAdminChange } from './propose-admin-change.ts';
+import { describeAuthChange, prepareChangeRecord } from './record-change.ts';
 import { LoginQueue } from '../../limits/login-queue.ts';
 import type { ClientServerLimits } from '../../limits/server-limits.ts';
 
@@ -80,7 +81,9 @@ function changes(backend: ClientApiBackend, { isCertificateOptional }: Certifica
     changeOf: (request: Request, call: GrpcCall) => AuthChange | Promise<AuthChange>,
   ) =>
     unaryMethod({ request, response: pb.AuthEnableResponse }, async (asked, call) => {
-      await proposeAdminChange(backend, await changeOf(asked, call), call);
+      const wanted = await changeOf(asked, call);
+      const record = prepareChangeRecord(backend, call, describeAuthChange(wanted, backend.machine.admin.auth));
+      if (await proposeAdminChange(backend, wanted, call)) record();
       return { header: headers.now() };
     });
   return {

@@ -11,6 +11,7 @@ import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.
 import { EtcdResponseHeaders, etcdMemberIdOf } from '../basics/etcd-ids.ts';
 import { unaryMethod, methodsOf } from '../basics/unary-method.ts';
 import { proposeAdminChange } from './propose-admin-change.ts';
+import { prepareChangeRecord } from './record-change.ts';
 
 type Endpoint = Pick<Member, 'address' | 'peerPort'>;
 
@@ -84,7 +85,10 @@ async function update(backend: ClientApiBackend, { ID, peerURLs }: pb.MemberUpda
   if (backend.members.some((other) => isAt(other, place))) throwEtcdError(memberErrors.urlExists);
   if (backend.isConnected(member.memberSlot))
     refuse(`${member.name} is running at its current address and would be cut off: stop it first`);
+  const text = `moved the member ${member.name} to ${joinHostPort(place.address, place.peerPort)}`;
+  const record = prepareChangeRecord(backend, call, { kind: 'member', text });
   await proposeAdminChange(backend, { verb: 'member update', place: { nodeId: member.nodeId, ...place } }, call);
+  record();
   return backend.members;
 }
 
@@ -93,6 +97,7 @@ async function change(
   wanted: ConfigurationChange,
   call: GrpcCall,
 ): Promise<readonly Member[]> {
+  const record = prepareChangeRecord(backend, call, { kind: 'member', text: describeChange(backend, wanted) });
   const outcome = await backend.changeMembers(wanted, call.timeoutMs, call.counted);
   if (outcome.kind === 'notLeader') throwEtcdError(etcdErrors.noLeader);
   if (outcome.kind === 'unknown') throwEtcdError(etcdErrors.timeout);
@@ -101,6 +106,7 @@ async function change(
     if (outcome.refusal === 'learnerNotReady') throwEtcdError(memberErrors.learnerNotReady);
     refuse(outcome.reason);
   }
+  record();
   // The client's next list should show the change. A node that has removed itself cannot wait for that.
   await backend.readBarrier(CATCH_UP_MS).catch(() => undefined);
   return outcome.members.map((member) => ({
@@ -108,6 +114,13 @@ async function change(
     ...backend.members.find(({ nodeId }) => nodeId === member.nodeId),
     role: member.role,
   }));
+}
+
+function describeChange({ members }: ClientApiBackend, wanted: ConfigurationChange): string {
+  if (wanted.kind === 'addLearner') return `added the learner ${wanted.member.name}`;
+  if (wanted.kind === 'setQuorums') return 'changed the quorums';
+  const { name } = members.find(({ memberSlot }) => memberSlot === wanted.memberSlot) ?? {};
+  return `${wanted.kind === 'promote' ? 'promoted' : 'removed'} the member ${name}`;
 }
 
 function refuse(reason: string): never {

@@ -21,12 +21,13 @@ import {
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type Labelled, labelOf } from '../../../../contract/model/labels.ts';
 import type { LoginLifetime } from '../../../hosts/registry/facts.ts';
-import { migrateNodeFileText } from '../../../migrations/host-files.ts';
+import { migrateNodeFileText, usesFirewallReader } from '../../../migrations/host-files.ts';
 import type { NodeTlsKeys } from '../../../state/certificates/node-keys.ts';
 import type { GenerationStart, StoredCluster } from '../../../state/store/records.ts';
 import { backupSenderResources } from './backup-sender.ts';
 import { bootStartOf, cronStartOf } from './boot-start.ts';
 import { smartTimerResources } from './drives-timer.ts';
+import { firewallReaderResources } from './firewall-reader.ts';
 import { parentPathOf } from './observed-host.ts';
 import type { FileOwnerAndMode, FileResource, HostPhase, HostResource, UploadedResource } from './resources.ts';
 import { storageReaderResources } from './storage-reader.ts';
@@ -137,6 +138,9 @@ function systemResources(input: DesiredStateInput): HostResource[] {
     ...unit(input, root(0o644)),
     ...backupSenderResources(member.nodeId, node, input.digest),
     ...storageReaderResources(member.nodeId, node, input.digest),
+    ...(usesFirewallReader(input.cluster.releaseVersion)
+      ? firewallReaderResources(member.nodeId, node, input.digest)
+      : []),
     ...smartTimerResources(member.nodeId, node, input.digest),
     needrestartOverride(member.nodeId, input.digest),
     ...service(input),

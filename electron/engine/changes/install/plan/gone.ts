@@ -4,6 +4,7 @@
  */
 import {
   backupSenderUnits,
+  firewallReaderUnits,
   dataDirUnder,
   type HostPaths,
   lingerMarkerPath,
@@ -59,7 +60,9 @@ function service({ place, nodeId, kept }: NodeRemovalInput): HostResource[] {
     ...(place.name === 'system'
       ? [
           ...absentSmartTimerResources(nodeId),
-          ...[backupSenderUnits(nodeId), storageReaderUnits(nodeId)].flatMap(absentSocketServiceResources),
+          ...[backupSenderUnits(nodeId), storageReaderUnits(nodeId), firewallReaderUnits(nodeId)].flatMap(
+            absentSocketServiceResources,
+          ),
           noPacketFaults(nodeId),
         ]
       : [{ phase: 'Stop node', kind: 'cron', nodeId, line: null } as const]),

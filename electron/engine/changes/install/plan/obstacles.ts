@@ -5,6 +5,7 @@
 import { parseGenerationId } from '../../../../../cluster-node/shared/contract/cluster/generation.ts';
 import {
   backupSenderUnits,
+  firewallReaderUnits,
   smartTimerUnitsOf,
   type HostPaths,
   storageReaderUnits,
@@ -177,7 +178,9 @@ export function shellQuoteIfNeeded(text: string): string {
 
 function unitObstacle({ place, nodeId, observed, home }: InstallObstacleInput): InstallObstacle | null {
   const { timer, service } = smartTimerUnitsOf(nodeId);
-  const ofSockets = [backupSenderUnits(nodeId), storageReaderUnits(nodeId)].flatMap((one) => [one.socket, one.service]);
+  const ofSockets = [backupSenderUnits(nodeId), storageReaderUnits(nodeId), firewallReaderUnits(nodeId)].flatMap(
+    (one) => [one.socket, one.service],
+  );
   const units = [place.node(nodeId).unit, timer, service, ...ofSockets];
   const other = units.find(({ path }) => observed.contents.get(path)?.includes(nodeId) === false);
   return other ? foreign([abbreviateHomePath(other.path, home)]) : null;

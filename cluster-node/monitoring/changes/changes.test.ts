@@ -1,0 +1,99 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import type { ObservedChange } from '../../shared/contract/common/observed-change.ts';
+import { firewallChangeOf } from '../../shared/formats/firewall-rules.ts';
+import { dropInChangeOf, unitFoldersOf } from '../../shared/formats/unit-files.ts';
+import { KernelTableMonitor } from './kernel-tables.ts';
+import { UnitFileMonitor } from './unit-monitor.ts';
+
+let root: string;
+let told: string[];
+const recorder = { change: ({ text }: ObservedChange) => told.push(text.replace(root, '')) > 0 };
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(join(root, path)), { recursive: true });
+  writeFileSync(join(root, path), text);
+}
+
+beforeEach(() => {
+  [root, told] = [mkdtempSync(join(tmpdir(), 'synod-changes-')), []];
+});
+afterEach(() => rmSync(root, { recursive: true }));
+
+test("changed mounts and addresses are recorded, and those of logins, containers and IPv6's privacy are not", () => {
+  const data = (options: string) => `36 25 254:1 / /srv/data rw,relatime shared:1 - ext4 /dev/vdb ${options}\n`;
+  const local = (address: string) =>
+    `  +-- 192.0.2.0/24 2 0 2\n     |-- ${address}\n        /32 host LOCAL\n     |-- 192.0.2.255\n        /32 link BROADCAST\n`;
+  write('self/mountinfo', data('rw'));
+  write('net/fib_trie', local('192.0.2.11'));
+  write('net/if_inet6', '');
+  const monitor = new KernelTableMonitor(recorder, root);
+  monitor.poll(0);
+  write(
+    'self/mountinfo',
+    `${data('ro')}40 25 0:50 / /run/user/1000 rw - tmpfs tmpfs rw\n41 25 0:51 / /backup rw - cifs //ann:hunter2@nas/a rw\n`,
+  );
+  write('net/fib_trie', local('192.0.2.12'));
+  write(
+    'net/if_inet6',
+    `20010db8000000000000000000000007 02 40 00 80     eth0
+20010db80000000011112222333344aa 02 40 00 01     eth0
+fe800000000000000000000000000001 03 40 20 80    veth0\n`,
+  );
+  monitor.poll(1000);
+  expect(told).toEqual([]);
+  monitor.poll(10_000);
+  monitor.poll(20_000);
+  expect(told).toEqual([
+    'the mount /srv/data (ext4 on /dev/vdb) disappeared',
+    'the mount /srv/data (ext4 on /dev/vdb, read-only) appeared',
+    'the mount /backup (cifs) appeared',
+    'the address 192.0.2.11 was removed',
+    'the address 192.0.2.12 was added',
+    'the address 2001:db8::7 was added',
+  ]);
+});
+
+test('a drop-in in a new folder is recorded without a poll, and its removal by the next run', async () => {
+  const unit = { scope: 'user', name: 'synod-n-a.service', path: join(root, 'etc/user/synod-n-a.service') } as const;
+  write('etc/user/synod-n-a.service', '[Service]');
+  const start = async () => {
+    const folders = unitFoldersOf(unit, join(root, 'run'));
+    const monitor = new UnitFileMonitor({ recorder, unit, folders, keptPath: join(root, 'kept.json') });
+    onTestFinished(() => monitor.close());
+    await monitor.check();
+    return monitor;
+  };
+  const first = await start();
+  const path = '/etc/user.control/synod-.service.d/50-MemoryMax.conf';
+  write(path, '[Service]\nMemoryMax=64M\n');
+  await expect.poll(() => told).toEqual([`the drop-in ${path} was written (MemoryMax=64M)`]);
+  await first.check();
+  first.close();
+  rmSync(join(root, 'etc/user.control'), { recursive: true });
+  await start();
+  expect(told.slice(1)).toEqual([`the drop-in ${path} was gone when the node started`]);
+});
+
+test("a drop-in's values are shown only if they are numbers or switches", () => {
+  const text =
+    '[Service]\nEnvironment=A=hunter2 \\\n# a comment\n  PIN=1234\nExecStart=/bin/a hunter2\nProtectHome = yes';
+  expect(dropInChangeOf('/a.conf', text).text).toBe(
+    'the drop-in /a.conf was written (Environment, ExecStart, ProtectHome=yes)',
+  );
+});
+
+test("a batch of firewall events shows its blocking rule, and the tables of Synod's faults are no change", () => {
+  const lines = [
+    'add table ip filter',
+    'add chain ip filter INPUT { type filter hook input priority filter; policy accept; }',
+    'add rule ip filter INPUT tcp dport 2380 counter packets 0 bytes 0 drop comment "hunter2"',
+    '# new generation 3 by process 412 (iptables)',
+  ];
+  expect(firewallChangeOf(lines)?.text).toBe(
+    'the firewall was changed: add rule ip filter INPUT tcp dport 2380 drop (and 2 more)',
+  );
+  expect(firewallChangeOf(['add rule inet synod_n-aaaaaaaa_f-1 path0 drop', ...lines.slice(-1)])).toBeNull();
+});

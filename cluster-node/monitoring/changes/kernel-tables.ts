@@ -1,0 +1,117 @@
+/** Notices changes of the host's mounts and addresses, which nothing logs. */
+import { closeSync, openSync, readSync } from 'node:fs';
+import type { ObservedChange } from '../../shared/contract/common/observed-change.ts';
+import { isReadOnlyMount, parseMounts } from '../metrics/proc.ts';
+import type { FlightRecorder } from '../recorder/recorder.ts';
+
+/** One poll takes about 0.5 ms of CPU time, and an idle node uses about 500 ms a minute. */
+const POLL_MS = 10_000;
+/** A larger table is read less often, so that the cost stays the same. */
+const BYTES_PER_POLL = 16 * 1024;
+/** A router's table of routes can be far larger. */
+const MAX_TABLE_BYTES = 1 << 20;
+/** Logins, containers and snaps mount these all the time. */
+const ROUTINE_PATHS = /^\/(proc|sys|dev|snap|run\/[^/]+|var\/lib\/(docker|containerd|containers|kubelet))(\/|$)/;
+const ROUTINE_FILE_SYSTEMS = new Set(['overlay', 'nsfs', 'squashfs', 'autofs']);
+const TEMPORARY_ADDRESS_FLAG = 1;
+
+interface KernelTable {
+  readonly file: string;
+  readonly kind: ObservedChange['kind'];
+  readonly parse: (text: string) => string[];
+  readonly describe: (entry: string, isNew: boolean) => string;
+}
+
+const describeAddress = (address: string, isNew: boolean) =>
+  `the address ${address} was ${isNew ? 'added' : 'removed'}`;
+
+/** `os.networkInterfaces` needs netlink, which the node's sandbox forbids. The host's mounts propagate into the sandbox. */
+const tables: readonly KernelTable[] = [
+  {
+    file: 'self/mountinfo',
+    kind: 'mount',
+    parse: mountsIn,
+    describe: (mount, isNew) => `the mount ${mount} ${isNew ? 'appeared' : 'disappeared'}`,
+  },
+  { file: 'net/fib_trie', kind: 'address', parse: ipv4AddressesIn, describe: describeAddress },
+  { file: 'net/if_inet6', kind: 'address', parse: ipv6AddressesIn, describe: describeAddress },
+];
+
+export class KernelTableMonitor {
+  readonly #recorder: Pick<FlightRecorder, 'change'>;
+  readonly #proc: string;
+  readonly #buffer = Buffer.allocUnsafeSlow(MAX_TABLE_BYTES);
+  readonly #seen = new Map<KernelTable, { readonly bytes: Buffer; atMs: number }>();
+  #dueAtMs = 0;
+
+  constructor(recorder: Pick<FlightRecorder, 'change'>, proc = '/proc') {
+    this.#recorder = recorder;
+    this.#proc = proc;
+  }
+
+  /** Call this about once a second. `nowMs` is monotonic. */
+  poll(nowMs: number): void {
+    if (nowMs < this.#dueAtMs) return;
+    let readBytes = 0;
+    for (const table of tables) {
+      const bytes = this.#read(table.file);
+      readBytes += bytes?.length ?? 0;
+      if (bytes !== null && bytes.length < MAX_TABLE_BYTES) this.#compare(table, bytes, nowMs);
+    }
+    this.#dueAtMs = nowMs + POLL_MS * Math.max(1, readBytes / BYTES_PER_POLL);
+  }
+
+  #compare(table: KernelTable, bytes: Buffer, nowMs: number): void {
+    const seen = this.#seen.get(table);
+    if (seen?.bytes.equals(bytes)) {
+      seen.atMs = nowMs;
+      return;
+    }
+    this.#seen.set(table, { bytes: Buffer.from(bytes), atMs: nowMs });
+    if (seen === undefined) return;
+    const [before, after] = [new Set(table.parse(String(seen.bytes))), new Set(table.parse(String(bytes)))];
+    const withinMs = Math.round(nowMs - seen.atMs);
+    for (const entry of before.symmetricDifference(after))
+      this.#recorder.change({ kind: table.kind, text: table.describe(entry, after.has(entry)), withinMs }, withinMs);
+  }
+
+  /** The kernel answers from memory. The next read overwrites the result. null: there is no such table. */
+  #read(file: string): Buffer | null {
+    let descriptor: number | undefined;
+    try {
+      descriptor = openSync(`${this.#proc}/${file}`, 'r');
+      for (let length = 0; ;) {
+        const count = readSync(descriptor, this.#buffer, length, MAX_TABLE_BYTES - length, null);
+        if (count === 0) return this.#buffer.subarray(0, length);
+        length += count;
+      }
+    } catch {
+      return null;
+    } finally {
+      if (descriptor !== undefined) closeSync(descriptor);
+    }
+  }
+}
+
+/** The source of a network file system is left out, because it may contain a login. */
+function mountsIn(mountinfo: string): string[] {
+  return parseMounts(mountinfo)
+    .filter(({ mountPoint, fileSystem }) => !ROUTINE_PATHS.test(mountPoint) && !ROUTINE_FILE_SYSTEMS.has(fileSystem))
+    .map((mount) => {
+      const device = mount.source.startsWith('/dev/') ? ` on ${mount.source}` : '';
+      return `${mount.mountPoint} (${mount.fileSystem}${device}${isReadOnlyMount(mount) ? ', read-only' : ''})`;
+    });
+}
+
+function ipv4AddressesIn(fibTrie: string): string[] {
+  return fibTrie.split('|-- ').flatMap((leaf) => (leaf.includes('/32 host LOCAL') ? leaf.split('\n', 1) : []));
+}
+
+/** Only lasting addresses with global scope. */
+function ipv6AddressesIn(table: string): string[] {
+  return [...table.matchAll(/^([\da-f]{32}) \w+ \w+ 00 (\w+) /gm)].flatMap(([, digits = '', flags = '']) =>
+    Number.parseInt(flags, 16) & TEMPORARY_ADDRESS_FLAG
+      ? []
+      : new URL(`http://[${digits.replace(/.{4}(?!$)/g, '$&:')}]`).hostname.slice(1, -1),
+  );
+}
