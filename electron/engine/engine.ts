@@ -30,6 +30,7 @@ import { Terminals } from './hosts/terminals/terminals.ts';
 import { bundleHandlers } from './incidents/bundles/bundle-calls.ts';
 import { gatherIncidentFacts } from './incidents/causes/causes.ts';
 import { CrashMonitor } from './incidents/tracking/crash-monitor.ts';
+import { gatherFactsWithChanges } from './incidents/tracking/period-changes.ts';
 import { causeHandlers, incidentHandlers } from './incidents/routes.ts';
 import { IncidentMonitor } from './incidents/tracking/incident-monitor.ts';
 import { IncidentStore } from './incidents/tracking/incident-store.ts';
@@ -175,7 +176,7 @@ function compose(options: EngineOptions, folder: StateFolder, clock: () => numbe
   new CrashMonitor(judging).start();
   const postMortems = new PostMortems({
     ...judging,
-    gather: (period) => probes.settle(period.clusterId).then(() => gatherIncidentFacts(judging, period)),
+    gather: (period) => probes.settle(period.clusterId).then(() => gatherFactsWithChanges(judging, period)),
     isReachable: (hostId) => agents.stateOf(hostId)?.kind === 'ready',
     isMonitored: (clusterId) => fleet.monitored().some((one) => one.clusterId === clusterId),
   });

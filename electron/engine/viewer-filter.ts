@@ -25,6 +25,7 @@ const commandForms: readonly (readonly [RegExp, string])[] = [
   [/^([^"]*)".*" on (?=[a-z0-9])/s, `$1"${WITHHELD}" on `],
   [/\b(\d+\. run) .*/s, `$1 ${WITHHELD}`],
   [/^(\S+ (?:ran|is running)): .*/s, `$1: ${WITHHELD}`],
+  [/\b(used sudo to run) [^\s]*[^\s.]( \(through \S+\))?/, `$1 ${WITHHELD}`],
   [/(exit code \w+(?: \(timed out\))?|terminated by a signal): .*/s, `$1: ${WITHHELD}`],
   [/(succeeds|before the first fault|after healing) \(.*\)/s, '$1'],
 ];

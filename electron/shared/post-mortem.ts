@@ -7,6 +7,7 @@ import type {
   IncidentExplanation,
   CauseFinding,
   IncidentReport,
+  ListedChange,
 } from '../contract/incidents/causes.ts';
 import { durationQualifier, type Symptom, type Incident } from '../contract/incidents/incidents.ts';
 import { type AdvisedMember, mergeAdvice } from './incident-advice.ts';
@@ -122,6 +123,44 @@ export function describeSignalChange({ unit, before, during, others, client }: I
   return `from ${say(before)} to ${say(during)}${notes.length > 0 ? ` (${notes.join('; ')})` : ''}`;
 }
 
+/** Samples date the beginning of a problem no better than this. */
+const ONSET_DOUBT_MS = 2000;
+export const NO_CHANGE_MESSAGE = "No change to the hosts or the cluster's configuration was found.";
+
+/** "db1: the host booted". */
+export const describeChange = ({ hosts, text }: ListedChange) =>
+  hosts.length > 0 ? `${hosts.join(', ')}: ${text}` : text;
+
+/** "12 s before the problem; 3 times since 14:02:11", or empty. It tells the order of events, and blames nothing. */
+export function changeRemarksOf(
+  { leadMs, withinMs = 0, repeats }: ListedChange,
+  time: (unixMs: number) => string,
+): string {
+  const isAtOnset = leadMs !== undefined && leadMs < withinMs + ONSET_DOUBT_MS;
+  return [
+    leadMs !== undefined && (isAtOnset ? 'about when the problem began' : `${lengthOf(leadMs)} before the problem`),
+    withinMs > 0 && `up to ${lengthOf(withinMs)} later than shown`,
+    repeats && `${repeats.count} times since ${time(repeats.firstUnixMs)}`,
+  ]
+    .filter(Boolean)
+    .join('; ');
+}
+
+/** One line for each change. */
+export function changeLines({ whatChanged }: IncidentReport, timeZone?: string): string[] {
+  if (whatChanged?.changes.length === 0) return [NO_CHANGE_MESSAGE];
+  const time = (unixMs: number) => formatZonedTime(unixMs, timeZone);
+  return (whatChanged?.changes ?? []).map((change) => {
+    const remarks = changeRemarksOf(change, time);
+    return `${time(change.atUnixMs)}  ${describeChange(change)}${remarks && ` (${remarks})`}`;
+  });
+}
+
+/** The changes, and then the sources that could not be read. */
+export function whatChangedLines(report: IncidentReport, timeZone?: string): string[] {
+  return [...changeLines(report, timeZone), ...(report.whatChanged?.unread ?? [])];
+}
+
 const BARS = '▁▂▃▄▅▆▇█';
 const BAR_COUNT = 12;
 export const NO_SIGNAL_CHANGE_MESSAGE = 'No recorded signal moved far from its baseline.';
@@ -198,7 +237,8 @@ export function postMortemMarkdown(
     Errors: lastErrorLines(explanation).map((text) => item(text)),
     'What the fault did': consequences.flatMap(proven),
     'What to do': mergeAdvice(todo, members).map((text) => item(text)),
-    'What changed': signalChangeLines(incidentReportIn(explanation)).map((text) => item(text)),
+    'What changed': whatChangedLines(incidentReportIn(explanation), timeZone).map((text) => item(text)),
+    'Metrics that moved': signalChangeLines(incidentReportIn(explanation)).map((text) => item(text)),
     'Also in this period': others.map(({ text }) => item(text)),
     'Not known': explanation.notKnown.map((text) => item(text)),
   };

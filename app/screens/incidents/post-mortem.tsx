@@ -32,6 +32,7 @@ import { formatClock, formatDay, formatTimestamp, formatTimeZone } from '../../w
 import { selectTime } from './address.ts';
 import { ExplainedAnswers, OpenIncidentAnswers } from './answers.tsx';
 import { IncidentEvidence } from './evidence.tsx';
+import { WhatChangedCard } from './what-changed.tsx';
 
 /** `timeZone`: the zone of the times in the explanation's sentences. `children`: the charts. */
 export function PostMortemView(props: {
@@ -52,7 +53,9 @@ export function PostMortemView(props: {
       incident !== undefined && incidentDurationOf(incident, isOfBundle ? (explanation?.toUnixMs ?? now) : now).length,
   );
   const tail = incident && incidentDurationOf(incident, incident.seenAtUnixMs).tail;
-  const { title, figures = [], timeline = [], changes } = explanation ? incidentReportIn(explanation) : {};
+  const { title, figures = [], timeline = [], changes, whatChanged } = explanation ? incidentReportIn(explanation) : {};
+  const changed = whatChanged && <WhatChangedCard {...whatChanged} />;
+  const hasMarkedChange = whatChanged?.changes.some(({ leadMs }) => leadMs !== undefined);
   return (
     <>
       <FailureNote failure={failure} />
@@ -103,10 +106,12 @@ export function PostMortemView(props: {
         )}
         {explanation && <IncidentEvidence explanation={explanation} members={members} cluster={cluster} />}
       </div>
+      {hasMarkedChange && changed}
       {props.children}
+      {!hasMarkedChange && changed}
       <div className="grid auto-cols-fr grid-flow-col items-start gap-2.5 empty:hidden">
         <Timeline lines={timeline} />
-        {changes && <ChangesCard changes={changes} />}
+        {changes && <SignalsCard changes={changes} />}
       </div>
     </>
   );
@@ -121,7 +126,7 @@ function Timeline({ lines }: { lines: IncidentReport['timeline'] }) {
   return (
     <Card title="Timeline" aside={[...days].join(' to ')} testId="timeline">
       <ol className="-mx-1.5">
-        {lines.map(({ atUnixMs, kind, text }) => (
+        {lines.map(({ atUnixMs, kind, text, isChange }) => (
           <li key={`${atUnixMs} ${text}`}>
             <button
               type="button"
@@ -129,8 +134,10 @@ function Timeline({ lines }: { lines: IncidentReport['timeline'] }) {
               onClick={() => selectTime(atUnixMs)}
             >
               <span className="text-dim tabular-nums">{formatClock(atUnixMs)}</span>
-              <span className={cn('mt-1.5 size-2 shrink-0 rounded-full', dots[kind])} />
-              <span className={cn('[overflow-wrap:anywhere]', kind === 'event' && 'text-dim')}>{text}</span>
+              <span className={cn('mt-1.5 size-2 shrink-0 rounded-full', isChange ? 'bg-accent' : dots[kind])} />
+              <span className={cn('[overflow-wrap:anywhere]', kind === 'event' && !isChange && 'text-dim')}>
+                {text}
+              </span>
             </button>
           </li>
         ))}
@@ -140,10 +147,10 @@ function Timeline({ lines }: { lines: IncidentReport['timeline'] }) {
 }
 
 /** The signals that moved most, each with the chart that the explanation carries. */
-function ChangesCard({ changes }: { changes: readonly IncidentSignalChange[] }) {
+function SignalsCard({ changes }: { changes: readonly IncidentSignalChange[] }) {
   return (
     <Card
-      title="What changed"
+      title="Metrics that moved"
       help="The signals that moved most. They are evidence, not causes. Dashed lines show the other nodes. Point at a chart for its baseline."
       testId="changes"
     >

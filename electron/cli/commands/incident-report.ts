@@ -35,12 +35,13 @@ export function incidentReport({ incident, explanation, remedies, more }: Incide
   const all = explanation && incidentSections(explanation);
   const sections = {
     Timeline: all?.Timeline,
+    'What changed': all?.['What changed'],
     Evidence: cause === undefined ? [] : [incident.text, ...evidence],
     'Also to do': otherSteps.flatMap(todoLines),
     Effect: all?.Effect,
     Clients: all?.Clients,
     'What the fault did': all?.['What the fault did'],
-    'What changed': all?.['What changed'],
+    'Metrics that moved': all?.['Metrics that moved'],
     'Also in this period': explanation ? incidentFindingsByRole(explanation).others.map(headOf) : [],
     'Not known': all?.['Not known'],
     ...more,

@@ -83,12 +83,12 @@ test.each([
   expect(incidentSummary(explainIncident(facts)).join().includes('some space on db2')).toBe(isAdvised);
 });
 
-test('the summary shows what changed even if the advice fills the screen', () => {
+test('the summary shows a metric that moved even if the advice fills the screen', () => {
   calmDown();
   suffer([1], { commitP99Ms: 2000, fsyncP50Ms: 1900 });
   const explanation = explainIncident(facts);
   const causes = explanation.causes.map((one) => ({ ...one, nextStep: 'Check the disk. '.repeat(100) }));
-  expect(incidentSummary({ ...explanation, causes })).toContain('What changed');
+  expect(incidentSummary({ ...explanation, causes })).toContain('Metrics that moved');
 });
 
 test('the summary shows a second cause before further hosts, and names the findings that do not fit', () => {

@@ -3,7 +3,9 @@ import { lastErrorLines } from '../../../cluster-node/shared/contract/common/las
 import type { IncidentExplanation, CauseFinding, IncidentReport } from '../../contract/incidents/causes.ts';
 import type { Incident } from '../../contract/incidents/incidents.ts';
 import {
+  changeLines,
   signalChangeLines,
+  whatChangedLines,
   clientExperienceLines,
   incidentFindingsByRole,
   incidentReportIn,
@@ -15,6 +17,7 @@ import { indented, type OutputLines, joinParagraphs } from '../printing/lines.ts
 const SCREEN = { rows: 23, columns: 80 };
 const MORE = 'For all evidence, other findings and the causes that were ruled out: --details';
 const MORE_STEPS = 'There are more steps than fit here. To list all of them: --details';
+const MORE_CHANGES = 'There are more changes than fit here. To list all of them: --details';
 const MORE_UNKNOWN = 'Some facts are not known. To list them with all evidence and findings: --details';
 
 /**
@@ -34,7 +37,9 @@ export function incidentSummary(
   const { figures, timeline } = report;
   const { reasons, others, stillDown, todo } = incidentFindingsByRole(explanation);
   const [causes, steps] = [reasons.map(headOf), todo.map(todoLines)];
-  const [changes, clients] = [signalChangeLines(report), clientExperienceLines(report)];
+  const [changes, signals, clients] = [changeLines(report), signalChangeLines(report), clientExperienceLines(report)];
+  const { changes: found = [], unread = [] } = report.whatChanged ?? {};
+  const marked = changes.filter((_, at) => found[at]?.leadMs !== undefined);
   const down = stillDown.map((one) => [headOf(one), ...(todo.includes(one) ? [] : todoLines(one))]);
   const shown = {
     'Still down': down[0] ?? [],
@@ -43,7 +48,8 @@ export function incidentSummary(
     Causes: causes.slice(0, 1),
     Errors: lastErrorLines(explanation),
     'What to do': steps[0] ?? [],
-    'What changed': changes.slice(0, 1),
+    'What changed': marked.slice(0, 1),
+    'Metrics that moved': marked.length > 0 ? [] : signals.slice(0, 1),
     'Also in this period': [] as string[],
     Timeline: [] as string[],
     'Not known': explanation.verdict === 'unknown' ? [...notKnown.slice(0, 1), ...remedyHintsFor({ remedies })] : [],
@@ -55,8 +61,12 @@ export function incidentSummary(
     ...Object.entries(shown).flatMap(([title, own]) => (own.length === 0 ? [] : [title, ...indented(own)])),
     ...omittedLines(notable.filter(isOmitted)),
     ...(steps.flat().every((line) => shown['What to do'].includes(line)) ? [] : [MORE_STEPS]),
+    ...(found.length > 0 && changes.some((line) => !shown['What changed'].includes(line)) ? [MORE_CHANGES] : []),
     ...(count > 1 ? [`This period has ${count} incidents. To see all of them: synod incident list`] : []),
-    notKnown.every((text) => shown['Not known'].includes(text)) ? MORE : MORE_UNKNOWN,
+    notKnown.every((text) => shown['Not known'].includes(text)) &&
+    unread.every((text) => shown['What changed'].includes(text))
+      ? MORE
+      : MORE_UNKNOWN,
   ];
   const add = (title: keyof typeof shown, more: readonly string[]) => {
     const before = shown[title];
@@ -69,18 +79,21 @@ export function incidentSummary(
   for (const same of byTitle(reasons).values()) add('Causes', same.slice(0, 1).map(headOf));
   // The problem does not end until the main cause is fixed on every host.
   for (const one of todo) if (one.cause === reasons[0]?.cause) add('What to do', todoLines(one));
+  for (const change of marked.slice(0, 3)) add('What changed', [change]);
   add('Effect', figures.slice(0, 2).map(figureLine));
   for (const cause of causes) add('Causes', [cause]);
   // Add the timeline, because a mass deletion appears nowhere else.
   add('Timeline', timeline.filter(({ kind }) => kind !== 'event').map(timelineLine));
   add('Clients', clients.slice(0, 1));
   for (const change of changes.slice(0, 3)) add('What changed', [change]);
+  for (const signal of signals.slice(0, 3)) add('Metrics that moved', [signal]);
   add('Not known', notKnown.slice(0, 1));
   for (const other of others.filter(isOmitted).slice(0, 2)) add('Also in this period', [headOf(other)]);
   for (const step of steps) add('What to do', step);
   for (const figure of figures) add('Effect', [figureLine(figure)]);
   for (const client of clients) add('Clients', [client]);
   for (const text of notKnown) add('Not known', [text]);
+  for (const line of whatChangedLines(report)) add('What changed', [line]);
   return lines();
 }
 
@@ -115,7 +128,8 @@ export function incidentSections(explanation: IncidentExplanation) {
     Errors: lastErrorLines(explanation),
     'What the fault did': consequences.flatMap(causeLines),
     'What to do': todo.flatMap(todoLines),
-    'What changed': signalChangeLines(report),
+    'What changed': whatChangedLines(report),
+    'Metrics that moved': signalChangeLines(report),
     'Also in this period': others.flatMap((one) => [...causeLines(one), ...indented(todoLines(one))]),
     'Not known': [...notKnown, ...remedyHintsFor({ remedies })],
     'Ruled out': ruledOut.map(({ title, text }) => `${title}: ${text}`),

@@ -10,6 +10,10 @@ import { probedPathSchema } from '../../../cluster-node/shared/contract/clients/
 import { clientTrafficSchema } from '../../../cluster-node/shared/contract/clients/traffic.ts';
 import { capacitySettingsSchema } from '../../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { alarmSchema } from '../../../cluster-node/shared/contract/common/alarms.ts';
+import {
+  changeKindSchema,
+  observedChangeSchema,
+} from '../../../cluster-node/shared/contract/common/observed-change.ts';
 import { call, ownData } from '../model/call.ts';
 import { clusterKeysViewSchema } from '../model/certificates.ts';
 import { faultPeriodSchema, memberTenureSchema } from '../monitoring/history.ts';
@@ -69,6 +73,24 @@ export type NodeRecording = z.infer<typeof nodeRecordingSchema>;
 export const probeOutageSchema = probedPathSchema.extend(period);
 export type ProbeOutage = z.infer<typeof probeOutageSchema>;
 
+const datedChangeSchema = observedChangeSchema.extend({
+  atUnixMs: z.number(),
+  /** null: the change is to the whole cluster. */
+  host: stringOf('name').nullable(),
+  /** For an entry of the audit log, whose title is the `text`. */
+  operation: z.object({ kind: stringOf('safe'), who: stringOf('name'), hasFailed: z.boolean() }).optional(),
+});
+export type DatedChange = z.infer<typeof datedChangeSchema>;
+
+const periodChangesSchema = z.object({
+  found: z.array(datedChangeSchema),
+  /** The sources that could not be read, and why. */
+  unread: z.array(z.object({ host: stringOf('name'), text: stringOf('text') })),
+  /** These hosts did not answer in time, so another reading may find more. */
+  lateHostIds: z.array(hostIdSchema).optional(),
+});
+export type PeriodChanges = z.infer<typeof periodChangesSchema>;
+
 /** Everything that an explanation is computed from, as plain JSON. */
 export const incidentFactsSchema = z.object({
   clusterId: clusterIdSchema,
@@ -99,6 +121,8 @@ export const incidentFactsSchema = z.object({
       ...period,
     }),
   ),
+  /** What people changed, from an hour before the period. Missing: it was not gathered. */
+  changes: periodChangesSchema.optional(),
   faults: z.array(faultPeriodSchema),
   brokenPaths: z.array(probeOutageSchema).optional(),
   /** Known incidents. Only those of this cluster count. */
@@ -180,6 +204,29 @@ const clientExperienceSchema = z.object({
 });
 export type IncidentClientImpact = z.infer<typeof clientExperienceSchema>;
 
+/** A change, or the last of several equal ones. */
+const listedChangeSchema = z.object({
+  atUnixMs: unixMsSchema,
+  kind: changeKindSchema,
+  /** Empty: the change is to the whole cluster. */
+  hosts: z.array(z.string()),
+  /** A clause that names the author, if that is known. */
+  text: z.string(),
+  withinMs: observedChangeSchema.shape.withinMs,
+  /** The change touches an affected host or client, and came this long before the problem. Missing: it is not marked. */
+  leadMs: z.number().optional(),
+  repeats: z.object({ count: z.number(), firstUnixMs: unixMsSchema }).optional(),
+});
+export type ListedChange = z.infer<typeof listedChangeSchema>;
+
+const whatChangedSchema = z.object({
+  /** The marked changes come first. */
+  changes: z.array(listedChangeSchema),
+  /** The sources that could not be read and why, in sentences. */
+  unread: z.array(z.string()),
+});
+export type WhatChanged = z.infer<typeof whatChangedSchema>;
+
 /** An explanation in the shape of a post-mortem. */
 const incidentReportSchema = z.object({
   /** At most twelve words. */
@@ -190,7 +237,13 @@ const incidentReportSchema = z.object({
   figures: z.array(z.object({ label: z.string(), value: z.string(), note: z.string() })),
   /** Oldest first, at most ten lines. */
   timeline: z.array(
-    z.object({ atUnixMs: unixMsSchema, kind: z.enum(['cause', 'effect', 'event', 'recovery']), text: z.string() }),
+    z.object({
+      atUnixMs: unixMsSchema,
+      kind: z.enum(['cause', 'effect', 'event', 'recovery']),
+      text: z.string(),
+      /** The event is one of `whatChanged`. */
+      isChange: z.boolean().optional(),
+    }),
   ),
   /** The series of the charts that support the explanation. */
   series: z.array(z.string()),
@@ -205,7 +258,9 @@ const incidentReportSchema = z.object({
       isLowerBound: z.boolean(),
     })
     .optional(),
-  /** The strongest first. Missing: the signals were not examined. */
+  /** What people changed. Missing: it was not examined. */
+  whatChanged: whatChangedSchema.optional(),
+  /** The signals that moved, the strongest first. Missing: the signals were not examined. */
   changes: z.array(signalChangeSchema).optional(),
   /** The most affected first, over the whole period. Missing: the clients were not examined. */
   clients: z.array(clientExperienceSchema).optional(),

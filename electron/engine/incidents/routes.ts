@@ -11,7 +11,8 @@ import { toJsonDiffs } from '../../contract/basics/json-diff.ts';
 import { incidentCalls } from '../../contract/incidents/incidents.ts';
 import type { HistoryGapFiller } from '../monitoring/recordings/gap-filler.ts';
 import { currentTeamMember } from '../state/computer/person.ts';
-import { type IncidentFactsDeps, gatherIncidentFacts } from './causes/causes.ts';
+import type { IncidentFactsDeps } from './causes/causes.ts';
+import { gatherFactsWithChanges } from './tracking/period-changes.ts';
 import { readPeriodActivity, type IncidentDeps } from './tracking/period-activity.ts';
 import type { IncidentMonitor } from './tracking/incident-monitor.ts';
 import { addIncidentNote, removeIncidentNote } from './tracking/notes.ts';
@@ -69,7 +70,7 @@ export function causeHandlers(deps: CauseCallDeps, settled: (clusterId: string) 
     postMortem: os.postMortem.handler(({ input }) => deps.postMortems.get(input.incidentId, input.timeZone)),
     explain: os.explain.handler(async ({ input }) => {
       await settled(input.clusterId);
-      return deps.postMortems.explainPeriod(await gatherIncidentFacts(deps, input), input.timeZone);
+      return deps.postMortems.explainPeriod(await gatherFactsWithChanges(deps, input), input.timeZone);
     }),
   });
 }

@@ -14,6 +14,7 @@ export type HostScriptName =
   | 'closedFolder'
   | 'readRecord'
   | 'changeRecord'
+  | 'readChanges'
   | 'readAuditLog'
   | 'changeAuditLog'
   | 'findClusters'

@@ -32,12 +32,12 @@ import { sh } from '../../hosts/ssh/basics/shell-command.ts';
 import { answerHistoryQuery, type HistoryDeps, historyCatalogue } from '../../monitoring/telemetry/history-answers.ts';
 import { failureOf } from '../../state/failures/failure.ts';
 import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
-import { gatherIncidentFacts } from '../causes/causes.ts';
 import { explainIncident } from '../causes/explain.ts';
 import { INCIDENT_TRAILING_MARGIN_MS, BASELINE_PERIOD_MS } from '../causes/facts.ts';
 import { PLACEHOLDER_TIME_ZONE, withLocalTimes } from '../causes/words.ts';
 import { readPeriodActivity, MAX_SEARCHED_AUDIT_ENTRIES, type IncidentDeps } from '../tracking/period-activity.ts';
 import type { IncidentMonitor } from '../tracking/incident-monitor.ts';
+import { gatherFactsWithChanges } from '../tracking/period-changes.ts';
 import { periodJournal } from '../tracking/period-journal.ts';
 import { explainOneIncident } from '../tracking/post-mortems.ts';
 import { machineNamesIn } from './pure/addresses.ts';
@@ -68,7 +68,7 @@ export async function gatherBundle(deps: BundleDeps, request: BundleRequest): Pr
   // Run these steps sequentially, to limit memory use.
   await deps.watch.catchUp(clusterId);
   await deps.gaps.fill(clusterId, period);
-  const found = await gatherIncidentFacts(deps, period);
+  const found = await gatherFactsWithChanges(deps, period);
   const happenings = readPeriodActivity(deps, period);
   const [figures, journal, state] = await Promise.all([
     readBundleHistory(deps, happenings, period),

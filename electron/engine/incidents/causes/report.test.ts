@@ -79,7 +79,7 @@ it('the post-mortem of a partition has figures and a timeline from the first sig
 
     - The fault has ended. No action is needed if the cluster is healthy.
 
-    ## What changed
+    ## Metrics that moved
 
     - ▁▁▁▁▁▃▅██▆▁▁ Longest silence of a peer on node-1: from 55 ms to 4 s (other nodes: 4 s)
     - ▁▁▁▁▁████▅▁▁ Failed requests on node-3: from 0/s to 1.4/s (other nodes: 0/s)

@@ -15,6 +15,7 @@ import { incidentFiguresOf } from './figures.ts';
 import { type IncidentOverview, incidentOverviewOf, type NotableProblems } from './overview.ts';
 import { type IncidentTimelineInput, incidentTimelineOf } from './timeline.ts';
 import { isPartlyUnrecorded } from './unknowns.ts';
+import { changesOnTimeline, whatChangedIn } from './what-changed.ts';
 import { nodeNamesOf } from './words.ts';
 
 const TITLE_WORDS = 12;
@@ -40,7 +41,15 @@ export function incidentReportOf(facts: IndexedIncidentFacts, findings: Findings
   const isUnrecorded = facts.samples.length === 0;
   const deletions = massDeletionsIn(facts);
   const otherwise = isOpen ? 'What happened is not fully known' : 'Nothing unusual was recorded';
-  const course = period === null ? [] : incidentTimelineOf(facts, { ...findings, period }, deletions.length);
+  const clients = clientExperiencesIn(facts, facts.asked);
+  const whatChanged = whatChangedIn(facts, {
+    period: period ?? findings.incident ?? facts.focus,
+    reasons,
+    clients: clients.map(({ client }) => client),
+  });
+  const changed = period === null ? [] : changesOnTimeline(whatChanged, period);
+  const course =
+    period === null ? [] : incidentTimelineOf(facts, { ...findings, period }, deletions.length + changed.length);
   const deleted = deletions.map(
     (one) => ({ kind: 'cause', atUnixMs: one.atUnixMs, text: describeDeletion(one) }) as const,
   );
@@ -53,7 +62,6 @@ export function incidentReportOf(facts: IndexedIncidentFacts, findings: Findings
     largest && !effect
       ? [`${describeDeletedKeyCount(largest)} were deleted`]
       : titlesOf(effect, causes, isPartlyUnrecorded(facts, period ?? facts));
-  const clients = clientExperiencesIn(facts, facts.asked);
   return {
     title: fittingTitle(titles, overview) ?? otherwise,
     effect: effect?.text ?? (isOpen || isUnrecorded ? 'Not known' : 'None recorded'),
@@ -61,8 +69,9 @@ export function incidentReportOf(facts: IndexedIncidentFacts, findings: Findings
     ...(period === null || isUnrecorded
       ? { figures: [] }
       : incidentFiguresOf(facts, { ...findings, period, overview })),
-    timeline: [...course, ...deleted].sort((a, b) => a.atUnixMs - b.atUnixMs),
+    timeline: [...changed, ...course, ...deleted].sort((a, b) => a.atUnixMs - b.atUnixMs),
     series: proofOf(facts, findings),
+    ...(whatChanged && { whatChanged }),
     changes: signalChangesOf(facts, findings.shifts),
     clients,
     ...(effect && clients.length === 0 && { clientsNote: describeUnnamedClients(facts, effect) }),

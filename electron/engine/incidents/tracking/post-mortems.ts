@@ -210,9 +210,10 @@ export class PostMortems {
       toUnixMs,
       readAtUnixMs,
       samples: countSamples(facts, { fromUnixMs, toUnixMs }),
-      unreadHostIds: facts.nodes.flatMap(({ problem, isRemoved, hostId }) =>
-        problem === null || isRemoved ? [] : hostId,
-      ),
+      unreadHostIds: [
+        ...facts.nodes.flatMap(({ problem, isRemoved, hostId }) => (problem === null || isRemoved ? [] : hostId)),
+        ...(facts.changes?.lateHostIds ?? []),
+      ],
     };
     const before = this.#bases.get(incidentId);
     const isWorse = before !== undefined && losesEvidence(before, basis);

@@ -42,12 +42,13 @@ export async function readClusterFlightRecords(
   const lengthMs = request.toUnixMs - request.fromUnixMs;
   const stepMs = lengthMs <= 5 * HOUR_MS ? 10_000 : lengthMs <= 50 * HOUR_MS ? 60_000 : HOUR_MS;
   const asked = request.stepMs || lengthMs <= MAX_UNCOMBINED_MS ? request : { ...request, stepMs, withDetail: true };
-  const nodes = await Promise.all(members.map((member) => readNode(deps, member, asked)));
+  const nodes = await Promise.all(members.map((member) => readNodeFlightRecord(deps, member, asked)));
   for (const { nodeId, problem } of nodes) if (problem !== null) request.problems?.set(nodeId, problem);
   return withCorrectedEndTimes(nodes.map(migrateFlightRecord), request.fromUnixMs);
 }
 
-async function readNode(
+/** As the node has stored it: without migrations, and without what its peers know. */
+export async function readNodeFlightRecord(
   deps: HostContext,
   { nodeId, name, memberSlot, hostId }: StoredMember,
   { clusterId, problems, ...request }: ClusterFlightRecordsRequest,

@@ -43,6 +43,7 @@ import {
   pingHostScript,
 } from '../../../../electron/engine/hosts/port/probes.ts';
 import type { HostScriptName } from '../../../../electron/engine/hosts/port/script.ts';
+import { readHostChanges } from '../../../../electron/engine/monitoring/journal/host-changes.ts';
 import { textAt } from '../node/machine.ts';
 import * as salvage from '../node/salvage.ts';
 import * as auditLog from './audit-log.ts';
@@ -62,6 +63,8 @@ export const simulatedScripts: Readonly<Record<HostScriptName, SimulatedScript>>
   closedFolder: simulated(checkFolderAccess, () => null),
   readRecord: record.read,
   changeRecord: record.change,
+  // A simulated host has no logs.
+  readChanges: simulated(readHostChanges, () => ({ changes: [], unread: [] })),
   readAuditLog: auditLog.read,
   changeAuditLog: auditLog.change,
   findClusters: observation.clusters,

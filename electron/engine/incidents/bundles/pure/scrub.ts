@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { stringOf } from '../../../../../cluster-node/shared/contract/common/string-kinds.ts';
 import { riskSchema } from '../../../../contract/changes/risks.ts';
 import { type BundleRecords, bundleRecordsSchema, type IncidentBundle } from '../../../../contract/incidents/bundle.ts';
-import { type IncidentFacts, incidentFactsSchema } from '../../../../contract/incidents/causes.ts';
+import { type DatedChange, type IncidentFacts, incidentFactsSchema } from '../../../../contract/incidents/causes.ts';
 import type { Incident } from '../../../../contract/incidents/incidents.ts';
 import type { JournalEntry } from '../../../../contract/monitoring/journal.ts';
 import { withDeclaredTexts, withDeclaredTitle, withheldPhrases } from './audit-texts.ts';
@@ -35,7 +35,11 @@ interface RedactedParts {
 
 export function redactBundleParts(parts: BundleParts, options: RedactionOptions): RedactedParts {
   const acts = parts.facts.acts.map((act) => withDeclaredTitle(act, options));
-  const facts = { schema: incidentFactsSchema, value: { ...parts.facts, acts } };
+  const changes = parts.facts.changes && {
+    ...parts.facts.changes,
+    found: parts.facts.changes.found.map((change) => withDeclaredOperation(change, options)),
+  };
+  const facts = { schema: incidentFactsSchema, value: { ...parts.facts, acts, changes } };
   const phrases = new Map([
     ...withheldPhrases(parts.records.actions, options),
     ...(options.replaceAddresses ? withheldLockouts(parts.attachments) : []),
@@ -51,6 +55,12 @@ export function redactBundleParts(parts: BundleParts, options: RedactionOptions)
       content: redact(one),
     })),
   };
+}
+
+function withDeclaredOperation(change: DatedChange, options: RedactionOptions): DatedChange {
+  if (change.operation === undefined) return change;
+  const { title } = withDeclaredTitle({ kind: change.operation.kind, title: change.text, why: null }, options);
+  return { ...change, text: title };
 }
 
 /** A plan's lockouts name clients that no field of the bundle may declare. Maps each sentence to its substitute. */

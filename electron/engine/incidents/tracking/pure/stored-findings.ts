@@ -127,9 +127,27 @@ function ledBy(
     verdict,
     sentence,
     effect,
-    report: { ...report, title, figures, clients: fresh.report?.clients },
+    report: { ...report, title, figures, clients: fresh.report?.clients, whatChanged: mergeChanges(report, fresh) },
     notKnown: [...new Set([...fresh.notKnown, ...explanation.notKnown])],
   };
+}
+
+/** The stored changes keep their marks. The hosts' logs add those of the rest of the period. */
+function mergeChanges(
+  { whatChanged: stored }: IncidentReport,
+  fresh: IncidentExplanation,
+): IncidentReport['whatChanged'] {
+  const now = fresh.report?.whatChanged;
+  if (stored === undefined || now === undefined) return stored ?? now;
+  const added = now.changes
+    .filter(
+      (one) =>
+        !stored.changes.some(
+          ({ text, atUnixMs }) => text === one.text && Math.abs(atUnixMs - one.atUnixMs) <= SAMPLE_SKEW_MS,
+        ),
+    )
+    .map((one) => ({ ...one, leadMs: undefined }));
+  return { changes: [...stored.changes, ...added], unread: now.unread };
 }
 
 /** The lead's findings, then those that the others add. `all` ends with the fresh explanation. */
