@@ -42,7 +42,7 @@ function etcdctl(host: number, command: string): Promise<string> {
   return until(`etcdctl ${command}`, () => run('etcdctl', words), EMULATED_MS);
 }
 
-it('gives each host the pinned runtime for its architecture', async () => {
+it('a cluster of x64 and arm64 hosts installs the pinned runtime for the architecture of each host', async () => {
   for (const { name, address, sshPort, hostKeyFingerprint } of lab.hosts) {
     const login = `--user ${lab.user} --key ${lab.clientKeyPath} --fingerprint ${hostKeyFingerprint}`;
     await synod(`host add ${name} --address ${address} --port ${sshPort} ${login}`);
@@ -60,7 +60,7 @@ it('gives each host the pinned runtime for its architecture', async () => {
   );
 });
 
-it('lets the arm64 node follow and lead', async () => {
+it('an arm64 node replicates writes from and to x64 nodes, as a follower and as the leader', async () => {
   await etcdctl(X64, 'put a from-x64');
   expect(await etcdctl(ARM64, 'get a --print-value-only')).toBe('from-x64');
   const leads = async () => (await etcdctl(ARM64, 'endpoint status')).split(', ')[4] === 'true';
@@ -69,7 +69,7 @@ it('lets the arm64 node follow and lead', async () => {
   expect(await etcdctl(X64, 'get b --print-value-only')).toBe('from-arm64');
 });
 
-it('brings it back after a kill, with the same data as the others', async () => {
+it('a killed arm64 node restarts, catches up and has the same hash as an x64 node', async () => {
   await synod('node kill node-3 --yes');
   await etcdctl(X64, 'put c meanwhile');
   expect(await etcdctl(ARM64, 'get a d --print-value-only')).toBe('from-x64\nfrom-arm64\nmeanwhile');

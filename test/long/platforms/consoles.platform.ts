@@ -34,7 +34,7 @@ beforeAll(() => {
 describe.for([
   { name: 'Windows, under Wine', open: windows, way: /WSL/ },
   { name: "a Node that takes a Mac's branches", open: mac, way: /Linux machine/ },
-])('$name', ({ open, way }) => {
+])('the command line on $name', ({ open, way }) => {
   let computer: Computer;
   let lab: LabState;
 
@@ -72,7 +72,7 @@ describe.for([
     return { leader: leads[0]?.name, follower: follows[0]?.name };
   }
 
-  it('says at once that it cannot be a host, and what to do', async () => {
+  it('refuses `demo` and `lab up`, which need Linux, and names an alternative', async () => {
     for (const words of [['demo'], ['lab', 'up']])
       expect(await attempt(...words)).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(way) });
   });
@@ -91,7 +91,7 @@ describe.for([
     expect(JSON.parse(await synod('--json host list')).hosts).toHaveLength(3);
   });
 
-  it('downloads the runtime for the hosts, and creates a cluster under an intermediate', async () => {
+  it('downloads the runtime for the hosts, and creates a cluster under an intermediate CA', async () => {
     new Company(own()).make('root').make('corp', { by: 'root' });
     await synod('ca import corp', ...['corp.pem', 'corp.key', 'root.pem'].map(typed));
     const [peer, client] = await freePorts(2);
@@ -109,7 +109,7 @@ describe.for([
     expectDrillPassed(JSON.parse(stdout).report);
   });
 
-  it('backs up and restores', async () => {
+  it('backs up a cluster, and restores a deleted key from that backup', async () => {
     const file = typed('a backup');
     await synod('kv put greeting hello');
     await synod('cluster backup orders --to', file);
@@ -118,7 +118,7 @@ describe.for([
     expect(await synod('kv get greeting')).toBe('hello');
   });
 
-  it("applies a cluster file that names this computer's files, and the nodes send alerts by it", async () => {
+  it('applies a cluster file with local paths, and the nodes send alerts to its webhook', async () => {
     const called: unknown[] = [];
     const receiver = createServer((request, response) => response.end(() => called.push(request.url)));
     await once(receiver.listen(0, '127.0.0.1'), 'listening');

@@ -62,7 +62,7 @@ async function expectWindowAndRuntimes(resources: string): Promise<void> {
     expect(await sha256OfFile(join(resources, 'synod/hosts', name, 'bin/node'))).toBe(sha256);
 }
 
-it('the application for a Mac has the window, its links, the runtimes for hosts and the command line', async () => {
+it('the macOS package has the desktop app, its URL scheme, the host runtimes and a working CLI', async () => {
   for (const [path, text] of Object.entries({
     'Info.plist': '<plist version="1.0"><dict></dict></plist>',
     'MacOS/Electron': '',
@@ -84,7 +84,7 @@ it('the application for a Mac has the window, its links, the runtimes for hosts 
   expect(String(execFileSync(join(contents, 'Resources/synod/bin/synod'), SIMULATE, { env }))).toContain('1. Passed');
 });
 
-it('the application for Windows has them too, and its synod.cmd runs in Program Files', async () => {
+it('the Windows package has the desktop app, the host runtimes and a synod.cmd that runs', async () => {
   write('win32/electron.exe', ELECTRON);
   // These two would edit the program.
   const unedited = ['-c.disableAsarIntegrity=true', '-c.win.signAndEditExecutable=false'];

@@ -7,7 +7,7 @@ const server = serverOfFile('security=selinux enforcing=1');
 test.for([
   ['PubkeyAcceptedAlgorithms ecdsa-sha2-nistp256,rsa-sha2-512', 'does not accept keys of type ssh-ed25519'],
   ['KexAlgorithms mlkem768x25519-sha256', '--transport openssh'],
-])('sshd with "%s" is named', async ([line, named]) => {
+])('host check explains why it cannot log in to an sshd with "%s"', async ([line, named]) => {
   const configure = (text = '') =>
     server.sh(`echo '${text}' >/etc/ssh/sshd_config.d/strict.conf; systemctl restart ssh`);
   await configure(line);
@@ -15,7 +15,7 @@ test.for([
   expect(await server.says('host check db')).toContain(named);
 });
 
-test('a node serves after the fixes for SELinux and fapolicyd', async () => {
+test('a node serves under SELinux and fapolicyd after `host check --fix`, and both stay enforcing', async () => {
   // These are the rules that RHEL turns on. A rule for /usr stands in for the list of packages, which would take long to hash.
   await server.sh(`mkdir -p /etc/fapolicyd/rules.d; cd /etc/fapolicyd
     cp /usr/share/fapolicyd/sample-rules/{10,20,21,30,40,41,42,70,72,90,95}-* rules.d
@@ -37,7 +37,7 @@ test('a node serves after the fixes for SELinux and fapolicyd', async () => {
   expect(await server.sh('getenforce; systemctl is-active fapolicyd')).toBe('Enforcing\nactive\n');
 });
 
-test('the state of an LVM mirror gets through to the confined node', async () => {
+test('a node that SELinux confines still reports the state of its LVM mirror', async () => {
   await server.moveData(`vgcreate vg /dev/nvme0n1; lvcreate -y --type raid1 -m1 --nosync --alloc anywhere -L 600M -n data vg
     mkfs.ext4 -q /dev/vg/data; mount /dev/vg/data /srv/data`);
   await expect

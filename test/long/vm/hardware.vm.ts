@@ -93,7 +93,7 @@ const mirrors = [
   },
 ];
 
-test.for(mirrors)('a disk is pulled from a mirror of $name', async ({ name, create, repair, hurry }) => {
+test.for(mirrors)('a degraded $name mirror alerts until it is rebuilt', async ({ name, create, repair, hurry }) => {
   const disks = ['A', 'B', 'C'].map((letter) => `${letter}=${diskPath(name + letter)}`).join(' ');
   await server.plug(`${name}A`);
   await server.plug(`${name}B`);
@@ -121,7 +121,7 @@ test.for(mirrors)('a disk is pulled from a mirror of $name', async ({ name, crea
   await ended();
 });
 
-test('a path of a multipath device is pulled', async () => {
+test('a lost path of a multipath device fires one alert, which a new path resolves', async () => {
   for (const path of ['path1', 'path2']) await server.plug(path, 'SAN');
   await server.moveData(`modprobe dm-multipath; printf 'defaults {\\nuser_friendly_names yes\\nfind_multipaths yes\\n}\\n' >/etc/multipath.conf
     systemctl restart multipathd; udevadm wait -t 120 /dev/mapper/mpatha; mkfs.ext4 -q /dev/mapper/mpatha; mount /dev/mapper/mpatha /srv/data`);
@@ -134,7 +134,7 @@ test('a path of a multipath device is pulled', async () => {
   await ended();
 });
 
-test('a cable is pulled from a bond, and comes back slower', async () => {
+test("a bond's lost link alerts until it returns, and host health reports a drop in its speed", async () => {
   await server.sh(`ip link add bond0 type bond mode active-backup miimon 100
     ip link set eth1 master bond0; ip link set eth2 master bond0; ip link set bond0 up`);
   await expect.poll(chain).toContain('eth1:bond0:10000 eth2:bond0:10000');
@@ -149,7 +149,7 @@ test('a cable is pulled from a bond, and comes back slower', async () => {
   expect(await server.says('host health db --accept-drives')).not.toContain('It runs at');
 });
 
-test('a busy neighbour is named without its arguments, and the use of a disk is that of df', async () => {
+test('host health names a busy process without its arguments, and shows the same disk usage as df', async () => {
   await server.sh('systemd-run -q -u cruncher -p CPUQuota=50% sha1sum /dev/zero hunter2');
   const health = await server.says('host health db').finally(() => server.sh('systemctl stop cruncher'));
   expect(health).toMatch(/CPU +sha1sum +cruncher\.service/);
@@ -159,7 +159,7 @@ test('a busy neighbour is named without its arguments, and the use of a disk is 
   expect([byDf - 1, byDf]).toContain(Number(/^\/ +(\d+) %/m.exec(health)?.[1]));
 });
 
-test('a kill for memory is called that', async () => {
+test('the status says "out of memory" for a node that was killed at its memory limit', async () => {
   await server.sh('systemctl set-property --runtime synod-$(ls /etc/synod/nodes) MemoryMax=8M');
   await expect.poll(() => server.says('cluster status shop')).toMatch(/out of memory/);
 });

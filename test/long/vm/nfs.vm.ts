@@ -13,7 +13,7 @@ import { serverOfFile } from './server.ts';
 const server = serverOfFile();
 const MOUNT = 'mount -t nfs4 -o nosharecache 127.0.0.1:/ /mnt';
 
-it('verifies and restores an archive that both nodes have written', async () => {
+it('an archive on NFS that two nodes with different uids have written passes verification', async () => {
   const cluster = await createTestCluster(2, {
     backupEveryMs: 7 * 86_400_000,
     recordChanges: true,

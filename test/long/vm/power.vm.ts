@@ -41,7 +41,7 @@ async function lostWrites(): Promise<string[]> {
   return [...acknowledged].flatMap(([key, value]) => (held.get(key) === value ? [] : key));
 }
 
-test('write errors from dm-flakey', async () => {
+test('no acknowledged write is lost when the disk returns write errors (dm-flakey)', async () => {
   const table = (target: string, options = '') => `--table "0 4194304 ${target} ${diskPath('FLAKY')} 0 ${options}"`;
   await server.plug('FLAKY');
   await server.moveData(
@@ -61,7 +61,7 @@ test.for([
   { fileSystem: 'ext4', cuts: 7, sector: 512 },
   { fileSystem: 'xfs', cuts: 7, sector: 4096 },
   { fileSystem: 'btrfs', cuts: 6, sector: 512 },
-])('$cuts power cuts on $fileSystem, with sectors of $sector bytes', async ({ fileSystem, cuts, sector }) => {
+])('$cuts power cuts on $fileSystem ($sector-byte sectors) lose no write', async ({ fileSystem, cuts, sector }) => {
   const device = sector === 4096 ? '/dev/nvme0n1' : diskPath(fileSystem);
   if (sector !== 4096) await server.plug(fileSystem);
   expect(Number(await server.sh(`blockdev --getss ${device}`))).toBe(sector);

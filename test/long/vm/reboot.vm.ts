@@ -7,7 +7,7 @@ import { serverOfFile } from './server.ts';
 
 const server = serverOfFile();
 
-test('the node comes back with what was written meanwhile', async () => {
+test('writes continue during `host reboot`, and the rebooted node has all of them afterwards', async () => {
   const lab = await startLab({ hosts: 2 });
   onTestFinished(() => lab.down());
   const [tap, address, [, , enclosure = '']] = [`vm${server.sshPort}`, `10.77.${lab.subnet}.200`, lab.atSwitch];

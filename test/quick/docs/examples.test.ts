@@ -7,7 +7,7 @@ import { parseDrill } from '../../../electron/engine/drills/file/drill-file.ts';
 it.for([
   ['docs/operating/drills.md', parseDrill],
   ['docs/operating/cluster-file.md', readClusterFile],
-] as const)('%s has valid examples', ([page, parse]) => {
+] as const)('the YAML examples in %s parse', ([page, parse]) => {
   const text = readFileSync(new URL(`../../../${page}`, import.meta.url), 'utf8');
   const examples = text.match(/(?<=```yaml\n)name: .*?(?=```)/gs) ?? [];
   expect(examples).not.toEqual([]);

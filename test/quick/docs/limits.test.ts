@@ -68,13 +68,13 @@ it.for([
   ['bundles', 'the file', MAX_PACKED_BUNDLE_BYTES],
   ['bundles', 'the uncompressed content', MAX_UNPACKED_BUNDLE_BYTES],
   ['certificates', 'the passphrase', passphraseSchema.minLength, passphraseSchema.maxLength],
-] as const)('%s: %s', ([group, what, ...figures]) => expect(figuresOf(group, what)).toEqual(figures));
+] as const)('%s: %s matches the code', ([group, what, ...figures]) => expect(figuresOf(group, what)).toEqual(figures));
 
 it.for([
   ['--max-txn-ops', defaultClientServerLimits.maxTxnOps],
   ['--max-request-bytes', `${defaultClientServerLimits.maxRequestBytes / 1024}KiB`],
   ['--max-connections', defaultClientServerLimits.connections],
-])('the default of %s', ([option, value]) => {
+])('settings.md gives the same default for %s as the code', ([option, value]) => {
   const rows = readFileSync(new URL('../../../docs/operating/settings.md', import.meta.url), 'utf8').split('\n');
   expect(rows.find((row) => row.startsWith(`| \`${option}\``))).toContain(`| \`${value}\` |`);
 });

@@ -17,12 +17,12 @@ function isRetired(name: string): boolean {
   return RETIRED_WORD.test(words) || RETIRED_FORM.test(name);
 }
 
-it('no file name has a retired word', () => {
+it('no file name has a word that CONTRIBUTING.md bans', () => {
   expect(files.length).toBeGreaterThan(500);
   expect(files.filter(isRetired)).toEqual([]);
 });
 
-it('no exported name has a retired word', () => {
+it('no exported name has a word that CONTRIBUTING.md bans', () => {
   const exported = files.flatMap((file) =>
     [...readFileSync(join(root, file), 'utf8').matchAll(EXPORT)].map(([, kind, name]) => `${kind} ${name}`),
   );
@@ -30,10 +30,10 @@ it('no exported name has a retired word', () => {
 });
 
 it.each(['function waysBack', 'const STOP_TURN_MS', 'const MOST_ROWS', 'class DiskWatch', 'server/birth/seed.ts'])(
-  'notices %s',
+  'the check for banned words flags %s',
   (name) => expect(isRetired(name)).toBe(true),
 );
 
-it.each(['type GatewayCall', 'function lookUpOwnership', 'class WatchRegistry'])('allows %s', (name) =>
+it.each(['type GatewayCall', 'function lookUpOwnership', 'class WatchRegistry'])('the word check allows %s', (name) =>
   expect(isRetired(name)).toBe(false),
 );

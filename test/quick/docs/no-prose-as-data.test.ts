@@ -92,7 +92,7 @@ function offending(source: string, name = 'example.ts'): string[] {
   return found;
 }
 
-it('no code of the product reads the words of a message', () => {
+it('no product code branches on the text of a message', () => {
   const files = globSync('{app,electron,cluster-node}/**/*.{ts,tsx}', { cwd: root }).filter(
     (file) => !/\.test\.|contract\/etcd\/|\/migrations\//.test(file),
   );
@@ -119,11 +119,11 @@ it.each([
   "const NOT_UNDERSTOOD = 'it is not understood'; at.why === NOT_UNDERSTOOD",
   "const starting = new Set(['Start', 'Start node']); starting.has(step)",
   "switch (one.step) { case 'Start node': break; }",
-])('notices %s', (source) => {
+])('the check for code that parses messages flags %s', (source) => {
   expect(offending(source)).toHaveLength(1);
 });
 
 it.each(["message.replace(/\\.?$/, '.')", "outcome === 'unknown'", 'message.includes(host)', "path.endsWith('.json')"])(
-  'allows %s',
+  'the check for code that parses messages allows %s',
   (source) => expect(offending(source)).toEqual([]),
 );

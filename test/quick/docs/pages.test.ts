@@ -40,7 +40,7 @@ function isMissing(name: string): boolean {
   return isOurs && !/[*<…]/.test(path) && !tree.some((one) => one === path || one.endsWith(`/${path}`));
 }
 
-it.each(pages)('%s', (page) => {
+it.each(pages)('%s has no broken link and names no missing file', (page) => {
   const text = withoutCode(textOf(page));
   const links = [...text.matchAll(/\]\(([^)\s]+)\)|src="([^"]+)"/g)].map(
     ([, link, image]) => (link ?? image) as string,
@@ -50,7 +50,7 @@ it.each(pages)('%s', (page) => {
   expect(names.filter(isMissing)).toEqual([]);
 });
 
-describe('the architecture and the internals', () => {
+describe('the references to code in ARCHITECTURE.md and docs/internals', () => {
   const withoutComments = (code: string) => code.replace(/^\s*\/\*.*?\*\/|(?:^|\s)\/\/[^\n]*/gms, '');
   const wordsIn = (code: string) => new Set(withoutComments(code).match(/[\w$]+/g));
   /** A decision may name what the code deliberately does not use. */
@@ -137,7 +137,7 @@ describe('the architecture and the internals', () => {
   });
 });
 
-it('the map of the engine has all its folders, in the order that the check holds', () => {
+it("the code map lists the engine's directories in the order that dependency-cruiser enforces", () => {
   const { forbidden } = createRequire(import.meta.url)('../../../.dependency-cruiser.cjs') as {
     forbidden: { name: string }[];
   };
@@ -151,7 +151,7 @@ it('the map of the engine has all its folders, in the order that the check holds
   expect([...map.matchAll(/^ {4,6}([a-z/-]+)\//gm)].map(([, folder]) => folder)).toEqual(order);
 });
 
-it('decisions are headed by the number of their file', () => {
+it("each decision record's heading has the number in its file name", () => {
   const decisions = tree.filter((path) => path.startsWith('docs/internals/adr/'));
   expect(decisions.length).toBeGreaterThan(0);
   for (const path of decisions)
@@ -164,13 +164,13 @@ it('no comment begins with "Of" or "By", which leaves out its subject', () => {
   expect(clipped).toEqual([]);
 });
 
-it('comments name pages that are there', () => {
+it('every page of the manual that a source file mentions exists', () => {
   const sources = tree.filter((path) => /\.[jt]sx?$/.test(path));
   const named = sources.flatMap((path) => [...textOf(path).matchAll(/\bdocs\/[\w/-]+\.md\b/g)].map(([page]) => page));
   expect(named.filter((page) => !pages.includes(page))).toEqual([]);
 });
 
-it('the contents list every page', () => {
+it("the manual's table of contents lists every page", () => {
   const contents = textOf('docs/README.md');
   const listed = pages.filter((page) => /^docs\/\w+\/[\w-]+\.md$/.test(page));
   expect(listed.length).toBeGreaterThan(0);

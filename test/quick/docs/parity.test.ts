@@ -80,19 +80,19 @@ const onCommandLine = usedIn('electron/cli/**/*.ts');
 const all = [...calls, ...actions].sort();
 const listed = (reasons: object) => Object.keys(reasons).sort();
 
-it('the command line can do what the console can', () => {
+it('the command line has every call and action of the console, apart from the listed exceptions', () => {
   const has = (name: string) => onCommandLine.has(name) || equivalents.some(([one]) => one === name);
   expect(all.filter((name) => inConsole.has(name) && !has(name))).toEqual(listed(onlyInTheConsole));
 });
 
-it('the console can do what the command line can', () => {
+it('the console has every call and action of the command line, apart from the listed exceptions', () => {
   // The command palette has every action that the engine offers.
   const has = (name: string) =>
     inConsole.has(name) || name in actionKinds || equivalents.some(([, other]) => other === name);
   expect(all.filter((name) => onCommandLine.has(name) && !has(name))).toEqual(listed(onlyOnTheCommandLine));
 });
 
-it('equivalent calls are really used, and so is every other call', () => {
+it('every call and listed equivalent is used by the console or the command line', () => {
   expect(equivalents.filter(([one, other]) => !inConsole.has(one) || !onCommandLine.has(other))).toEqual([]);
   expect(all.filter((name) => !inConsole.has(name) && !onCommandLine.has(name))).toEqual([]);
 });

@@ -5,12 +5,12 @@ import { expect, it } from 'vitest';
 import { runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import { sectionsOf, textOf } from '../../fixtures/runbooks/page.ts';
 
-it('each page has a name in the contract', () => {
+it('the runbook pages match the runbook names in the contract', () => {
   const pages = readdirSync(join(import.meta.dirname, '../../../docs/runbooks'));
   expect(pages.toSorted()).toEqual(runbookSchema.options.map((name) => `${name}.md`).toSorted());
 });
 
-it.each(runbookSchema.options)('%s says how it looks, what to do and how to check', (runbook) => {
+it.each(runbookSchema.options)('the runbook %s has symptoms, steps and commands to verify the result', (runbook) => {
   expect(textOf(runbook).match(/^##? .*/gm)).toEqual([
     `# ${runbookTitles[runbook]}`,
     '## Symptoms',

@@ -11,13 +11,13 @@ const shown = globSync(['README.md', 'docs/**/*.md'], { cwd: root }).flatMap((pa
   ),
 );
 
-it('shows output in the README, the tutorial and the runbooks', () => {
+it('the README, the tutorial and a runbook each show terminal output', () => {
   expect(shown.map(({ page }) => page)).toEqual(
     expect.arrayContaining(['README.md', 'docs/start/tutorial.md', 'docs/runbooks/no-quorum.md']),
   );
 });
 
-it.for(shown)('$page shows the beginning of a recording', ({ entry }) => {
+it.for(shown)("the terminal output in $page matches the start of a recorded command's output", ({ entry }) => {
   const wanted = comparable(entry);
   const beginnings = recordedEntries(100).map((one) => comparable(one).slice(0, wanted.length));
   expect(beginnings).toContain(wanted);

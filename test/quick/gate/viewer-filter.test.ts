@@ -15,7 +15,7 @@ const withMarkedKeys = (facts: IncidentFacts) =>
     field === 'prefix' && typeof value === 'string' && value !== '' ? `/${MARKER} "a${value}` : value,
   ) as IncidentFacts;
 
-it('withholds the key names in post-mortems of real incidents, also as 0.8.0 stored them', () => {
+it('the viewer filter removes key names from real post-mortems, also in the format of 0.8.0', () => {
   const marked = recordNames()
     .filter((name) => /^app-|hugeRanges|burst|quota/.test(name))
     .map((name) => withMarkedKeys(readRecord(name).facts))
@@ -28,12 +28,12 @@ it('withholds the key names in post-mortems of real incidents, also as 0.8.0 sto
   }
 });
 
-it('withholds the texts of an audit entry whose kind it does not know', () => {
+it('the viewer filter withholds the texts of an audit entry of an unknown kind', () => {
   const entry = { kind: 'laterKind', title: MARKER, why: MARKER, outcome: MARKER, steps: [], commands: [] };
   expect(shown([{ nested: entry }])).not.toContain(MARKER);
 });
 
-it("withholds a failure's command and output, and keeps its advice", () => {
+it("the viewer filter withholds a failure's command and output, and keeps its advice", () => {
   const failure = { message: 'It failed.', command: MARKER, stderr: MARKER, nextStep: 'Set "quota" higher.' };
   expect(createViewerFilter()(failure)).toEqual({ ...failure, command: '[withheld]', stderr: '[withheld]' });
 });

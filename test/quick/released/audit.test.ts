@@ -12,7 +12,7 @@ const lines = stored('audit.jsonl')
   .split('\n')
   .map((line) => JSON.parse(line) as Record<string, unknown>);
 
-test.for(lines)('version $version of the entry $kind is read whole, and its signature is valid', (line) => {
+test.for(lines)('a $kind audit entry of 0.6.0 (format $version) parses fully and has a valid signature', (line) => {
   const { signature: _, ...entry } = line;
   expect(clusterAuditEntrySchema.parse(line)).toMatchObject(entry);
   expect([verify(line).kind, verify({ ...line, who: 'another' }).kind]).toEqual(['valid', 'mismatch']);

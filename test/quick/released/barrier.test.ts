@@ -11,13 +11,13 @@ import { barrierInSnapshot } from '../../../cluster-node/shared/formats/snapshot
 const GENERATION_ID = 'c-ywgtld73/2/1798442248377';
 const barrier = { generationKey: generationKeyOf(GENERATION_ID), ballot: 2049 };
 
-test('a barrier in the log has the same bytes in both directions', () => {
+test('a barrier log entry of 0.6.0 decodes, and encodes to the same bytes', () => {
   const entry = Buffer.from('01030000000054a7cd99000000000000000000000801', 'hex');
   expect(decodeBarrier(entry)).toEqual(barrier);
   expect(Buffer.from(encodeBarrier(barrier))).toEqual(entry);
 });
 
-test('a node and a recovery find the barrier in a snapshot', async () => {
+test('both a node and a recovery read the barrier from a snapshot of 0.6.0', async () => {
   const snapshot = Buffer.from(
     'AUAAAAABAAAAAQAAAAAAAAABAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAABYAAAAAAAAAAhIAAAAAAJnNp1QAAAAAAQgAAAAAAAAHFAAAAAAAAAAAAAAAAAAAAAAAAADqgLaG',
     'base64',

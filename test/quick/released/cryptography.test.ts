@@ -13,14 +13,14 @@ import keys from '../../fixtures/released/stored/4997cc13a-keys.json' with { typ
 
 const backup = join(import.meta.dirname, '../../fixtures/released/stored/4997cc13a-scheduled.backup');
 
-test.for(['x25519', 'postQuantum'] as const)('an encrypted backup opens with its %s key', async (kind) => {
+test.for(['x25519', 'postQuantum'] as const)('a backup of 0.8.0 decrypts with its %s key', async (kind) => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'sy-released-age-'));
   const to = join(folder.path, 'plain');
   await decryptAgeFile({ path: `${backup}.age`, name: 'the backup' }, { identity: keys.age[kind], to });
   expect(readFileSync(to)).toEqual(readFileSync(backup));
 });
 
-test("a cluster's CA still issues certificates", async () => {
+test('a cluster CA that 0.8.0 created still issues valid certificates', async () => {
   const { certificate } = await issueCertificate(keys.authority, operatorLeafRequest(), Date.UTC(2028, 0, 1));
   const [leaf, authority] = [new X509Certificate(certificate), new X509Certificate(keys.authority.certificate)];
   expect(leaf.checkIssued(authority)).toBe(true);

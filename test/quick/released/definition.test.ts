@@ -8,7 +8,7 @@ import { keptInputsIn } from '../../../electron/engine/changes/generations/data-
 
 const stored = (name: string) => join(import.meta.dirname, '../../fixtures/released/stored', `4997cc13a-${name}`);
 
-test("a scheduled backup has its cluster's settings, CA, revocations and destination", async () => {
+test("a scheduled backup of 0.8.0 yields its cluster's settings, CA, revocations and destination", async () => {
   expect(await readBackup(stored('scheduled.backup'))).toMatchObject({
     clusterName: 'east',
     revision: 4,
@@ -30,7 +30,7 @@ test("a scheduled backup has its cluster's settings, CA, revocations and destina
   });
 });
 
-test('the disks that an interrupted recovery has read are still sources', () => {
+test('the disk copies kept by an interrupted recovery of 0.8.0 are still usable as sources', () => {
   const parent = mkdtempSync(join(tmpdir(), 'sy-released-inputs-'));
   onTestFinished(() => rmSync(parent, { recursive: true }));
   const index = readFileSync(stored('recovery-sources.jsonl'), 'utf8');

@@ -42,7 +42,7 @@ const of060 = { version: '0.6.0', clusterId: 'c-l5vki0jm', incidentId: 1, ...ope
 const of080 = open('4997cc13a');
 
 test.for([of050, of060])(
-  'a post-mortem of $version is read whole, without the flight records',
+  'a stored post-mortem of $version is read completely, without the flight records',
   async ({ store, written, incidentId }) => {
     const postMortems = new PostMortems({
       store,
@@ -64,12 +64,12 @@ test.for([of050, of060])(
   },
 );
 
-test('the search for incidents continues where it was', () => {
+test('the progress of an incident search that 0.5.0 stored is still read', () => {
   const { store, clusterId, written } = of050;
   expect(new IncidentSearchProgress(store, clusterId).read()).toMatchObject(written('incidentsSearched'));
 });
 
-test('a rehearsal still counts for the settings that it has proved', () => {
+test('a restore rehearsal of 0.5.0 still counts as current while the backup settings are unchanged', () => {
   const { store, clusterId, written } = of050;
   const backups = {
     recipients: ['age1j53hh73g8km6tejsmsjut2l8ym527xn4xlpu7yv89ruy9l3lfgnqxmtans'],
@@ -83,7 +83,7 @@ test('a rehearsal still counts for the settings that it has proved', () => {
   });
 });
 
-test("the console's copy of an audit log is read whole, and says who has stopped a node", () => {
+test("a console's copy of an audit log of 0.6.0 is read completely, including who stopped a node", () => {
   const { store, clusterId, rows } = of060;
   const logs = new ClusterAuditLogs({ store, clock });
   const entries = rows.filter(({ kind }) => kind === 'sharedAudit').map(({ doc }) => doc);
@@ -93,7 +93,7 @@ test("the console's copy of an audit log is read whole, and says who has stopped
   });
 });
 
-test('the charts still know the nodes that a cluster has had', () => {
+test('the membership history that 0.6.0 stored for the charts is still read', () => {
   const { store, clusterId, written } = of060;
   expect(membershipsOf({ store, clock }, clusterId)).toMatchObject(written('memberships'));
 });

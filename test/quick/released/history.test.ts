@@ -36,7 +36,7 @@ test.for([
   ['tens', TEN_SECONDS_TIER, LATER, 3, 7],
   // The unfinished minute is combined from the stored seconds.
   ['seconds', MINUTES_TIER, LATER + 60, 5, 5],
-] as const)('its %s have their lowest and highest values', ([, tier, at, low, high]) => {
+] as const)('the tier "%s" of a history.db of 0.5.0 keeps its minima and maxima', ([, tier, at, low, high]) => {
   const expected = {
     'n-aaaaaaaa/watchers': [low, high],
     'n-aaaaaaaa/keys': [1000 * low, 1000 * high],
@@ -48,7 +48,7 @@ test.for([
   expect(Object.fromEntries([...steps].map(([key, values]) => [key, [...values]]))).toEqual(expected);
 });
 
-test('it keeps its schema version, so 0.5.0 can open it after a downgrade', () => {
+test('an opened history.db of 0.5.0 keeps its schema version, so that a downgrade can read it', () => {
   using database = new DatabaseSync(path, { readOnly: true });
   expect([file.notice, database.prepare('PRAGMA user_version').get()?.['user_version']]).toEqual([null, 2]);
 });

@@ -12,7 +12,7 @@ import stored from '../../fixtures/released/stored/4997cc13a-node-files.json' wi
 
 const OBSOLETE = /leaseReads|downgrade/;
 
-describe.for(['home', 'system'] as const)('in %s', (place) => {
+describe.for(['home', 'system'] as const)("a node's files that 0.8.0 installed in %s mode", (place) => {
   const { cluster, digest } = desiredInput(placeOf(place));
 
   function installed() {
@@ -27,14 +27,14 @@ describe.for(['home', 'system'] as const)('in %s', (place) => {
     return host;
   }
 
-  test('the files need no change while the release stays', () => {
+  test('need no change while the cluster stays on its release', () => {
     const host = installed();
     const config = host.contents.get(placeOf(place).node(nodeId).config) ?? '';
     const onHost = { config, nodeIds: [nodeId] };
     expect(planHost(desired(place, { onHost }), host).map(targetOfStep)).toEqual([]);
   });
 
-  test('an upgrade removes their obsolete lines, and its plan shows none of them', () => {
+  test('lose their obsolete lines in an upgrade, whose plan does not show those lines', () => {
     const host = installed();
     const steps = planHost(desired(place, { cluster: { ...cluster, releaseVersion: '0.9.0' } }), host);
     expect(steps.map(({ diff }) => diff).join()).not.toMatch(OBSOLETE);

@@ -133,11 +133,11 @@ const notes: Record<string, { note: object; read: (text: string) => unknown }> =
   },
 };
 
-test.for(Object.entries(notes))('%s is read whole', async ([, { note, read }]) => {
+test.for(Object.entries(notes))('%s in the format of 0.2.0 is read completely', async ([, { note, read }]) => {
   expect(await read(JSON.stringify(note))).toMatchObject(note);
 });
 
-test('peers.json passes its checksum', () => {
+test('peers.json of 0.2.0 passes its checksum', () => {
   const disks = {
     2: { incarnation: 'ce80f344d82599c2', syncedUpTo: 28 },
     3: { incarnation: '7835cd65e5d17542', syncedUpTo: 28 },
@@ -148,7 +148,7 @@ test('peers.json passes its checksum', () => {
 test.for([
   ['0.2.0', {}],
   ['0.3.0', { isStop: true }],
-] as const)('maintenance.json of %s still holds its turn', ([, added]) => {
+] as const)('maintenance.json of %s still holds the maintenance lock', ([, added]) => {
   const turn = { turnId: 'granted', nodeId: 'n-hwtmxjes', remainingMs: 60_000, ...added };
   const note = new MaintenanceLockFile({
     kept: JSON.stringify({ atUnixMs: AT, turn, ended: ['over'] }),
@@ -161,7 +161,7 @@ test.for([
   expect(note.hasEnded('over')).toBe(true);
 });
 
-test('the lock of an operation names its owner', () => {
+test("an operation's lock file of 0.2.0 still yields its owner", () => {
   const owner = {
     who: 'ops@desk',
     consoleId: 'k-00000001',
@@ -180,7 +180,7 @@ test('the lock of an operation names its owner', () => {
   expect(parseOperationLockOwner(JSON.stringify({ ...lock, owner }))).toMatchObject(owner);
 });
 
-describe('0.3.0', () => {
+describe('the state files of 0.3.0', () => {
   const logNotes = new LogComparisonFiles(folder, { warn: () => undefined });
 
   test('an entry of alerts.json keeps its finding and cause', () => {
@@ -188,21 +188,21 @@ describe('0.3.0', () => {
     expect(alertSchema.parse({ ...notes['an entry of alerts.json']?.note, ...added })).toMatchObject(added);
   });
 
-  test('differs-at and differs-from say where logs have parted', async () => {
+  test('differs-at and differs-from yield the slots at which logs diverged', async () => {
     write('differs-at', '17\n');
     write('differs-from', '2 17\n3 19\n');
     expect(await logNotes.readOddAt()).toBe(17);
     expect(Object.fromEntries(await logNotes.readDiffering())).toEqual({ 2: 17, 3: 19 });
   });
 
-  test('checksums reaches back before the snapshot', async () => {
+  test('the checksums file yields log checksums from before the snapshot', async () => {
     write('checksums', Buffer.from('0000401bc5e8e2410000000000001c400000000000488f400000000000489f40', 'hex'));
     const checksums = new LogChecksums();
     checksums.begin(8, 2002, await logNotes.readChecksums());
     expect(checksums.at(7)).toBe(1001);
   });
 
-  test('known-disks.latest gives away an older copy of a disk', async () => {
+  test('known-disks.latest exposes a peer that runs on an older copy of its disk', async () => {
     write('peers.json', '{"disks":{"2":{"incarnation":"ce80f344d82599c2","syncedUpTo":28}},"crc":3405209901}\n');
     write(
       'known-disks.latest',
@@ -213,7 +213,7 @@ describe('0.3.0', () => {
     expect(disks.follow(2, 40)).toBeNull();
   });
 
-  test('superseded keeps the node from starting', async () => {
+  test('the superseded marker keeps the node from starting', async () => {
     write('superseded', `c-ywgtld73/2/${AT}\n`);
     await expect(checkDataNotSuperseded(folder, 'c-ywgtld73')).rejects.toThrow(SupersededError);
   });
@@ -243,7 +243,7 @@ test('devices.json of 0.4.0 is read whole', async () => {
   expect(await fromFile(readSavedDevices)(JSON.stringify({ formatVersion: 1, devices }))).toMatchObject(devices);
 });
 
-test('former-quorum.json of 0.8.0 still holds a recovery back', ({ onTestFinished }) => {
+test('former-quorum.json of 0.8.0 still records that the former majority has returned', ({ onTestFinished }) => {
   const stateDir = mkdtempSync(join(tmpdir(), 'synod-former-'));
   onTestFinished(() => rmSync(stateDir, { recursive: true }));
   writeFileSync(join(stateDir, 'former-quorum.json'), '"c-00000001/2/1798442248377"');
@@ -252,7 +252,7 @@ test('former-quorum.json of 0.8.0 still holds a recovery back', ({ onTestFinishe
   expect(openFormerQuorumDetector({ loaded, logger: console }).hasReturned).toBe(true);
 });
 
-describe('0.5.0', () => {
+describe('the state files of 0.5.0', () => {
   const logger = { warn: () => expect.unreachable('a warning') };
 
   test('client-limits.json still limits its clients', () => {
@@ -284,7 +284,7 @@ describe('0.5.0', () => {
     ]);
   });
 
-  test('crashes.json continues a crash loop', async () => {
+  test('the crashes in crashes.json still count towards a crash loop', async () => {
     mkdirSync(join(folder, 'recorder'));
     write(
       'recorder/crashes.json',
@@ -311,8 +311,8 @@ describe('0.5.0', () => {
   });
 });
 
-describe('0.6.0', () => {
-  test('exits tells crashes from a requested kill', async () => {
+describe('the state files of 0.6.0', () => {
+  test('the exits file distinguishes crashes from a requested kill', async () => {
     write('exits', 'killing\n1798442228 KILL\n1798442238 KILL\n1798442248 5\n');
     expect(await readExitFile(join(folder, nodeLayout.exits))).toEqual([
       { atUnixMs: 1_798_442_228_000, status: 'requested' },
@@ -326,7 +326,7 @@ describe('0.6.0', () => {
     expect(alertSchema.parse({ ...notes['an entry of alerts.json']?.note, ...added })).toMatchObject(added);
   });
 
-  test('the note of a backup keeps its checksum, and the fork of its history', () => {
+  test("a backup's metadata keeps its checksum and the point where its history forked", () => {
     const point = { slot: 9, revision: 4, untilUnixMs: AT - 2000, checksum: 1001, historyId: 'c-ywgtld73' };
     const added = {
       slot: 12,
@@ -340,8 +340,8 @@ describe('0.6.0', () => {
   });
 });
 
-describe('0.8.0', () => {
-  test('the marker of authentication and the script in the crontab keep their names', () => {
+describe('the state files of 0.8.0', () => {
+  test("the authentication marker and the crontab's boot script keep their file names", () => {
     expect(nodeLayout).toMatchObject({ authMarker: 'auth-enabled', bootScript: 'start-at-boot.sh' });
   });
 
@@ -352,7 +352,7 @@ describe('0.8.0', () => {
     expect(parseDuties(JSON.stringify({ formatVersion: 1, ...stored }))).toMatchObject(stored);
   });
 
-  test('the note of a backup keeps the number of its revocations', () => {
+  test("a backup's metadata keeps its number of revoked certificates", () => {
     const note = { ...notes['the note of a scheduled backup']?.note, revocations: 1 };
     expect(backupMetadataSchema.parse(note)).toMatchObject(note);
   });

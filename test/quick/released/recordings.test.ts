@@ -28,11 +28,11 @@ describe('the previous release', () => {
   const { surface, outcomes } = readRecording();
   const calls = readCalls().filter((step) => 'name' in step);
 
-  test('has no command or option that is gone', () => {
+  test('has no command or option that the current version lacks', () => {
     expect(surface.filter((entry) => !today.has(entry))).toEqual([]);
   });
 
-  test('is recorded for the calls of calls.txt', () => {
+  test('has a recorded outcome for each call in calls.txt', () => {
     expect(outcomes.map(({ call }) => call)).toEqual(calls.map(({ name }) => name));
   });
 
@@ -43,7 +43,7 @@ describe('the previous release', () => {
   });
 });
 
-describe("the manual's fields for scripts", () => {
+describe('the JSON fields that the manual promises to scripts', () => {
   const { outcomes } = readRecording();
   const status = z.object({ clusters: z.array(clusterViewSchema) });
   /** For the fields that need what the lab lacks, such as drives and sites. */
@@ -79,11 +79,11 @@ describe("the manual's fields for scripts", () => {
     ]);
   }
 
-  test('are the only ones in the recording', () => {
+  test("are the only fields in the previous release's recording", () => {
     expect(outcomes.map(withPromisedFields)).toEqual(outcomes);
   });
 
-  test("are each recorded, or else part of today's contract", () => {
+  test("each appear in the previous release's recording or in the current contract", () => {
     const missing = promised.flatMap(({ commands, paths }) =>
       (commands.length === 0 ? [null] : commands).flatMap((command) => {
         const known = knownPathsOf(command);
@@ -93,28 +93,28 @@ describe("the manual's fields for scripts", () => {
     expect(missing).toEqual([]);
   });
 
-  test('are read with nested braces', () => {
+  test("are expanded from the manual's notation with nested braces", () => {
     expect(expanded('a[].{b, c.{d, e}}.f').toSorted()).toEqual(['a[].b.f', 'a[].c.d.f', 'a[].c.e.f']);
     expect(promised).toContainEqual({ commands: ['kv list'], paths: ['entries[].key'] });
   });
 });
 
-describe("this tree's version", () => {
+describe('the version in package.json', () => {
   const read = (name: string) => readFileSync(new URL(`../../../${name}`, import.meta.url), 'utf8');
   const { version } = JSON.parse(read('package.json')) as { version: string };
   const versions = [...Object.keys(COMMIT_OF), version];
 
-  test('is above every released one', () => {
+  test('is higher than every released version', () => {
     expect(version).toMatch(/^\d+\.\d+\.\d+$/);
     expect(versions).toEqual([...new Set(versions)].sort(new Intl.Collator('en', { numeric: true }).compare));
   });
 
-  test('heads the changelog, and the released ones follow', () => {
+  test('is the first heading in the changelog, followed by the released versions', () => {
     expect(read('CHANGELOG.md').match(/(?<=^## )\S+/gm)).toEqual(versions.toReversed());
   });
 });
 
-describe('the comparison', () => {
+describe('the comparison of JSON output with the previous release', () => {
   const result = { ok: true, took: 5, last: { state: 'done' }, nodes: [{ name: 'a', standing: 'voter' }] };
   const breaks = (change: object, marks: Call['marks'] = [], exitCode = 0) => {
     const call = { name: 'a call', words: [], stdin: null, marks };
@@ -123,7 +123,7 @@ describe('the comparison', () => {
     return breaksOf(outcome(result, 0), outcome({ ...result, ...change }, exitCode), call);
   };
 
-  test('allows new fields and other values', () => {
+  test('allows new fields and changed values', () => {
     expect(breaks({ took: 6, more: 1, nodes: [{ name: 'b', standing: 'voter', more: 1 }] })).toEqual([]);
   });
 
@@ -132,7 +132,7 @@ describe('the comparison', () => {
     [{ took: '5' }, 'took number is string'],
     [{ last: { state: 'over' } }, "last.state 'done' is 'over'"],
     [{ nodes: [{ standing: 'voter' }] }, 'nodes[].name is missing'],
-  ] as const)('finds %j, also in a measurement', ([change, found]) => {
+  ] as const)('reports the change %j, even for a call marked as measured', ([change, found]) => {
     expect([breaks(change), breaks(change, ['measured'])]).toEqual([[found], [found]]);
   });
 
@@ -140,9 +140,9 @@ describe('the comparison', () => {
     [{ last: null }, 'last object is null'],
     [{ nodes: [] }, 'nodes[] is missing'],
     [{ nodes: [{ name: 'a', standing: 'learner' }] }, "nodes[].standing 'voter' is 'learner'"],
-  ] as const)('finds %j, except in a measurement', ([change, found]) => {
+  ] as const)('reports the change %j, unless the call is marked as measured', ([change, found]) => {
     expect([breaks(change), breaks(change, ['measured'])]).toEqual([[found], []]);
   });
 
-  test('finds another exit code', () => expect(breaks({}, ['measured'], 1)).toEqual(['exit code 0 is 1']));
+  test('reports a changed exit code', () => expect(breaks({}, ['measured'], 1)).toEqual(['exit code 0 is 1']));
 });

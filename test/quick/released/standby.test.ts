@@ -7,26 +7,26 @@ const restore = (snapshot: string) => KeyValueMachine.restore([Buffer.from(snaps
 const snapshotOf = (machine: KeyValueMachine) =>
   Buffer.concat(Array.from(machine.snapshot().chunks(), (chunk) => Buffer.from(chunk))).toString('base64');
 
-test('a snapshot of format 4 keeps a standby closed, with its source', async () => {
+test('a standby restored from a snapshot of 0.8.0 stays closed to clients and keeps its source', async () => {
   const { admin, revision, keyCount } = await restore(stored.following);
   expect([admin.isClosed, revision, keyCount]).toEqual([true, 2, 1]);
   expect(admin.standby).toMatchObject({ stage: 'following', sourceId: '1234', syncedAtUnixMs: 1_799_522_728_702 });
 });
 
-test('a promoted standby serves, with its leases and users', async () => {
+test("a promoted standby's snapshot of 0.8.0 restores as open to clients, with its leases and users", async () => {
   const { admin, leases } = await restore(stored.promoted);
   expect([admin.isClosed, leases.get(7n)?.ttl, admin.auth.users.get('app')?.name]).toEqual([false, 600, 'app']);
   expect(admin.standby).toMatchObject({ stage: 'promoted', openedAt: 7, isSourceFrozen: true, isLossy: false });
 });
 
 // Nodes compare their snapshots, also while a cluster has two releases.
-test("the log up to the promotion leads to the release's own snapshot", async () => {
+test("replaying a promotion's log of 0.8.0 produces the same snapshot as 0.8.0 did", async () => {
   const machine = await restore(stored.following);
   for (const entry of stored.log) machine.apply(machine.appliedUpTo + 1, Buffer.from(entry, 'base64'));
   expect(snapshotOf(machine)).toBe(stored.promoted);
 });
 
-test.for(['frozen', 'replaced'] as const)('a source that is %s stays closed', async (freeze) => {
+test.for(['frozen', 'replaced'] as const)('a %s source of 0.8.0 stays closed to clients', async (freeze) => {
   const { admin } = await restore(stored[freeze]);
   expect([admin.isClosed, admin.freeze]).toEqual([true, freeze]);
 });

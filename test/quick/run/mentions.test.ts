@@ -23,7 +23,7 @@ it.each([
   ['leftByEarlierRelease(cluster)', 'EarlierRelease'],
   ['const OLD_RELEASE_MS = 1;', 'OLD_RELEASE'],
   ["import './earlier-releases.ts';", 'earlier-releases'],
-])('finds the mention in %j', (source, words) => expect(wordsIn(source)).toEqual([words]));
+])('the check for mentions of old releases flags %j', (source, words) => expect(wordsIn(source)).toEqual([words]));
 
 it.each([
   'This is a downgrade to a lower version.',
@@ -32,7 +32,7 @@ it.each([
   'The holder releases the lock; holdRelease()',
   'It listens on 10.0.4.0 and 0.4.0.1, and speaks the API of etcd 3.5.0.',
   'const RATIO = 0.4;',
-])('allows %j', (source) => expect(wordsIn(source)).toEqual([]));
+])('the check for mentions of old releases allows %j', (source) => expect(wordsIn(source)).toEqual([]));
 
 /** Runs the check on a tree with these files. */
 async function check(files: Record<string, string>) {
@@ -49,7 +49,7 @@ async function check(files: Record<string, string>) {
   );
 }
 
-it('fails for the product, but not for migrations, the upgrade guard and tests', async () => {
+it('a mention of an old release fails the check, except in migrations, the upgrade guard and tests', async () => {
   const text = '\n// Missing in 0.7.0.\n';
   const allowed = {
     'electron/engine/migrations/a.ts': text,

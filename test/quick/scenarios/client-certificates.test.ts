@@ -59,20 +59,20 @@ async function startPort() {
   };
 }
 
-it('warns about a connection that stays open, also after the expiry, but not about a console', async () => {
+it("a node warns of an open connection's expiring or expired certificate, unless it is a console's", async () => {
   const port = await startPort();
   await port.open(await certificateFor(100));
   await port.open(await certificateFor(100, { name: CONSOLE_USER }));
   expect([69, 71, 101].map((day) => port.dueOn(day))).toEqual([[], ['app'], ['app']]);
 });
 
-it('remembers a daily job, and forgets a client that is gone', async () => {
+it("a node keeps a client certificate's expiry warning for a day after the client disconnects", async () => {
   const port = await startPort();
   await port.visit(await certificateFor(10));
   expect([port.dueOn(1), port.dueOn(1.1)]).toEqual([['app'], []]);
 });
 
-it('ends the warning at the renewal, unless another instance still has the old certificate', async () => {
+it('an expiry warning ends at the renewal, unless another instance still uses the old certificate', async () => {
   const port = await startPort();
   const [old, renewed] = [await certificateFor(2), await certificateFor(400)];
   for (const expected of [[], ['app']]) {
@@ -83,7 +83,7 @@ it('ends the warning at the renewal, unless another instance still has the old c
   expect(port.dueOn(0.02)).toEqual([]);
 });
 
-it('ends the warning at a revocation, and at no other change of trust', async () => {
+it('an expiry warning ends when the certificate is revoked, but not at other trust store changes', async () => {
   const port = await startPort();
   const pair = await certificateFor(2);
   await port.visit(pair);
@@ -93,7 +93,7 @@ it('ends the warning at a revocation, and at no other change of trust', async ()
   expect(port.dueOn(0)).toEqual([]);
 });
 
-it('warns about a short-lived certificate only if it is presented at the end of its life', async () => {
+it('a node warns of a short-lived certificate only if a client presents it shortly before expiry', async () => {
   const port = await startPort();
   const pair = await certificateFor(2, { ageDays: 0 });
   await port.open(pair);
@@ -102,7 +102,7 @@ it('warns about a short-lived certificate only if it is presented at the end of 
   expect(port.dueOn(1.9)).toEqual(['app']);
 });
 
-it('warns about a client CA that expires first, until it is removed', async () => {
+it('a node warns of a client CA that expires before its certificate, until the CA is removed', async () => {
   const port = await startPort();
   const issuer = await createCertificateAuthority('c-bbbbbbbb', inDays(-3640));
   port.trust({ clientCas: [issuer.certificate] });
@@ -112,7 +112,7 @@ it('warns about a client CA that expires first, until it is removed', async () =
   expect(port.dueOn(0)).toEqual([]);
 });
 
-it('keeps an urgent certificate among thousands of others', async () => {
+it('a node keeps the warning for an expiring certificate among 2,000 short-lived ones', async () => {
   const port = await startPort();
   await port.visit(await certificateFor(2));
   const validity = () => ({ expiresAtUnixMs: inDays(1), dueAtUnixMs: inDays(0.9), isOfCa: false, isShortLived: true });

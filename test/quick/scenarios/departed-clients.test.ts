@@ -54,7 +54,7 @@ test.for<[string, object]>([
   ['election/resign', { leader }],
   ['auth/role/add', { name: 'app' }],
   ['maintenance/alarm', { action: 'ACTIVATE', alarm: 'NOSPACE' }],
-])('%s %j learns that its client has gone', async ([path, body]) => {
+])('the proposal of %s %j is notified when its client disconnects', async ([path, body]) => {
   const { giveUp } = await serve();
   expect(await giveUp(path, body)).toMatch(/cancelled|timedOut/);
 });
@@ -74,7 +74,7 @@ test("the gateway takes a write's deadline from Grpc-Timeout", async () => {
   expect(timeouts).toEqual([250, 7000]);
 });
 
-test("a waiter's key that is written after its client has gone is removed", async () => {
+test("a lock waiter's key is deleted if it is written after the client has disconnected", async () => {
   const { node, post, giveUp, decide } = await serve();
   await post('lock/lock', { name: key, lease: 1 });
   const before = node.machine.revision;

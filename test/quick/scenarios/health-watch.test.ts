@@ -25,7 +25,7 @@ async function serve() {
   return { node, server, watch };
 }
 
-test('sends the status and each change, and keeps the stream of an unknown service open', async () => {
+test('Health/Watch streams each status change, and stays open for an unknown service', async () => {
   const { node, watch } = await serve();
   const [known, unknown] = [watch(), watch('other')];
   expect(await known.next()).toEqual({ status: Status.SERVING });
@@ -38,7 +38,7 @@ test('sends the status and each change, and keeps the stream of an unknown servi
   expect([unknown.received, unknown.status]).toEqual([[{ status: Status.SERVICE_UNKNOWN }], null]);
 });
 
-test("is not a client's request, so a block neither refuses nor ends it", async () => {
+test('blocking a client neither refuses nor ends its Health/Watch streams', async () => {
   const { node, server, watch } = await serve();
   const before = watch();
   await before.next();
@@ -49,7 +49,7 @@ test("is not a client's request, so a block neither refuses nor ends it", async 
   expect(node.meter.traffic(0).holdings ?? []).toEqual([]);
 });
 
-test('does not delay a shutdown', async () => {
+test('an open Health/Watch stream does not delay a shutdown', async () => {
   const { server, watch } = await serve();
   const stream = watch();
   await stream.next();

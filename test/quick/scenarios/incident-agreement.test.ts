@@ -33,11 +33,11 @@ const AGREED = [
 /** In these trials, nodes without a peer link could still reach each other's client ports. */
 const OPEN_CLIENT_PORTS = new Set(['oneWay+slowDisk', 'field-corruptPackets']);
 
-it('has a record for each name in the list', () => {
+it('every name in the AGREED list has a flight record', () => {
   expect(recordNames()).toEqual(expect.arrayContaining(AGREED));
 });
 
-it.each(recordNames())('%s', async (name) => {
+it.each(recordNames())('%s: status, alerts and post-mortem name no wrong cause, and agree if listed', async (name) => {
   const { facts, truths } = readRecord(name);
   const { named, everNamed } = await replayReaders(facts, { areClientPortsOpen: OPEN_CLIENT_PORTS.has(name) });
   const causes: unknown[] = truths.map(({ cause }) => cause);
@@ -52,7 +52,7 @@ it.each(recordNames())('%s', async (name) => {
 it.each([
   ['long-frozenMajority', 'paused'],
   ['long-farHosts', 'linkSlow'],
-])('%s is one incident with the cause %s, also after its remedy', async (name, cause) => {
+])('replaying %s past its repair gives one incident with the cause %s', async (name, cause) => {
   const { facts } = readRecord(name);
   const toUnixMs = Math.min(...facts.nodes.map(({ samples }) => samples.at(-1)?.atUnixMs ?? 0));
   expect(toUnixMs).toBeGreaterThan(facts.toUnixMs);
@@ -60,13 +60,13 @@ it.each([
   expect([incidents.map((one) => one.cause?.name), named.postMortem]).toEqual([[cause], [cause]]);
 });
 
-it('sends a message about each of two refused clients', async () => {
+it('two clients that are refused for different reasons each cause their own alert', async () => {
   const { messages } = await replayReaders(readRecord('long-secondClient').facts);
   const causes = messages.flat().map(({ alert }) => alert.advice?.cause ?? 'none');
   expect(causes.sort()).toEqual(['clientsUnauthorized', 'requestRefused']);
 });
 
-it('gives one fingerprint to the alerts of nodes that cannot reach each other, so that a receiver merges them', async () => {
+it('alerts from nodes that cannot reach each other share a fingerprint, so a receiver merges them', async () => {
   const { messages } = await replayReaders(readRecord('long-noRoutes').facts);
   const sender = { clusterId: 'c-1', cluster: 'orders', node: '', consoleUrl: undefined };
   const notices = messages.flat();

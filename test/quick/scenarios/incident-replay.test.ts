@@ -24,7 +24,7 @@ const PLAIN: ReadonlySet<string | null> = new Set<CauseName>([
 /** The status may name a cause for this long after the post-mortem dates its end. */
 const MAX_LAG_MS = 2000;
 
-it.each(recordNames())('%s', (name) => {
+it.each(recordNames())('replaying %s keeps its true causes, and status and alerts match the post-mortem', (name) => {
   const { facts, truths, found: before } = readRecord(name);
   const findings = explainIncident(facts).causes;
   const causes = findings.map(({ cause, nodeIds, explains }) => ({
@@ -76,11 +76,11 @@ it.each(recordNames())('%s', (name) => {
   for (const { cause } of truths.filter((one) => one.cause === 'slowDisk')) expect(ofStatus).toContain(cause);
 });
 
-it('does not take random loss for a wrong MTU', () => {
+it('the post-mortem attributes random packet loss to a lossy link, not to a wrong MTU', () => {
   expect(explainIncident(readRecord('lossy').facts).causes).toMatchObject([{ cause: 'linkLossy', explains: true }]);
 });
 
-it('blames the freeze whenever a node that has just resumed has no contact with the leader', () => {
+it('the status blames the pause when a just-resumed node has no contact with the leader', () => {
   const causes = [...liveSecondsOf(readRecord('repeatedFreezes@leader').facts)].flatMap(({ status }) =>
     healthVerdictOf(status).findings.flatMap((one) => (one.condition === 'nodeCutOff' ? [one.diagnosis?.name] : [])),
   );

@@ -372,7 +372,7 @@ const observers = {
   },
 };
 
-it.each(healthConditionNames)('%s', (name) => {
+it.each(healthConditionNames)('the condition %s is raised by exactly the expected kinds of evidence', (name) => {
   const example = examples[name];
   const { nodes = [], known, gaps = {} } = example;
   const plain = observedExample({ voters: 3, change: Object.fromEntries(nodes.map((change, at) => [at + 1, change])) });

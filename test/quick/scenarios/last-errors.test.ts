@@ -30,7 +30,7 @@ test('the status lists an error once, with all nodes that have it', () => {
   expect(healthOf(statusWith({})).lastErrors).toBeUndefined();
 });
 
-test('the alert about an outage has the errors of the nodes behind it, when it fires and when it is resolved', async () => {
+test("a no-quorum alert includes the nodes' last errors, both when it fires and when it is resolved", async () => {
   const site = new Site(3);
   await site.run(20);
   for (const slot of [2, 3]) site.extras.set(slot, { alarms: [alarm] });
@@ -61,7 +61,7 @@ test('an incident keeps an error after the node has stopped reporting it, and pa
   expect(explainIncident({ ...facts, incidents }).lastErrors).toEqual(lastErrors);
 });
 
-test('each form of a post-mortem shows the error with which a run ended', () => {
+test("a post-mortem's summary, sections and Markdown all show the error with which a node exited", () => {
   end(2, 'failed', { lastError: 'EXDEV' });
   const explanation = explainIncident(facts);
   const line = 'Last error of node-2: EXDEV';

@@ -102,7 +102,7 @@ test('a client that renews 120 leases in turn keeps them while distant clients c
 test.for([
   { about: 'for its share of the connections', atOnce: 1 },
   { about: 'in bursts that fill the node', atOnce: 20 },
-])("a dead holder's lease ends on time while another client is refused $about", async ({ atOnce }) => {
+])("a dead holder's lease expires on time while another client is refused $about", async ({ atOnce }) => {
   const { node, port, runUntil, call } = await serve(32);
   await call('lease/grant', { ID: 1, TTL: TTL_MS / 1000 });
   const grantedMs = performance.now();

@@ -48,18 +48,18 @@ it.each([
   ['X25519:P-256:P-384', 'X25519'],
   ['P-256:X25519:P-384', 'prime256v1'],
   ['P-384:X25519', 'secp384r1'],
-])('uses the key that a client with the groups %s has sent first', async (groups, name) => {
+])('the TLS handshake uses the first key exchange group of a client that offers %s', async (groups, name) => {
   const { connect } = await serve();
   expect((await connect({ ecdhCurve: groups })).getEphemeralKeyInfo()).toMatchObject({ name });
 });
 
-it('accepts a whole crowd before the second handshake, and then serves all', async () => {
+it('the client port accepts 40 simultaneous connections before it completes a second handshake', async () => {
   const { node, connect } = await serve();
   const accepted = await Promise.all(Array.from({ length: 40 }, () => connect().then(() => node.meter.connections)));
   expect(accepted.filter((count) => count < 40).length).toBeLessThanOrEqual(1);
 });
 
-it('serves a client behind silent connections from its own address', async () => {
+it('the client port serves a client while 100 silent connections from its address are open', async () => {
   const { port, connect } = await serve({ ...defaultClientServerLimits, newcomerMs: 3_600_000 });
   const silent = Array.from({ length: 100 }, () => net.connect({ host, port }).on('error', () => {}));
   await Promise.all(silent.map((socket) => once(socket, 'connect')));
@@ -67,7 +67,7 @@ it('serves a client behind silent connections from its own address', async () =>
 });
 
 it.each(['TLSv1.2', 'TLSv1.3'] as const)(
-  'serves a %s client that offers its last session with a full handshake',
+  'a %s client that tries to resume a session is served with a full handshake',
   async (maxVersion) => {
     const { connect } = await serve();
     const session = (await connect({ maxVersion })).getSession();

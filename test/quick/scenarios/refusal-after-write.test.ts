@@ -16,7 +16,7 @@ test.for([
   { lease: 0n, recovers: false, keys: 1, message: UNKNOWN },
   { lease: 0n, recovers: true, keys: 0, message: RETRY },
   { lease: 1n, recovers: false, keys: 1, message: RETRY },
-])('a lock is retried unless it would wait for its own key (lease $lease, recovers: $recovers)', async (row) => {
+])('a failed lock call is retriable unless it leaves an orphan key (lease $lease, recovers $recovers)', async (row) => {
   const port = new SingleMachinePort();
   await port.propose({ kind: 'leaseGrant', request: { ID: 1n, TTL: 60n } });
   const queue = new LockQueue(port, caller);
@@ -34,7 +34,7 @@ test.for([
   expect(port.machine.keyCount).toBe(row.keys);
 });
 
-test("revoking a client's leases is not reported as refused once some are revoked", async () => {
+test("revoking a client's leases reports partial success, not a refusal, if a later batch fails", async () => {
   const port = new SingleMachinePort();
   const propose = port.propose.bind(port);
   const grantor = encodeAuthor({ address: '10.0.0.7', certificate: 'batch', user: null });

@@ -89,13 +89,13 @@ async function alertsOf(signers: readonly Ca[], trusted?: Ca): Promise<string[][
   return site.messages.map(({ notices }) => notices.map(({ alert }) => alert.title));
 }
 
-test('a node with another CA than the majority is named in one message', async () => {
+test("a node whose CA differs from the majority's is named in a single alert message", async () => {
   expect(await alertsOf(['b', 'a', 'a'])).toEqual([
     ['node-1 of orders has a certificate problem', 'orders tolerates no further failure'],
   ]);
 });
 
-test('if every node refuses every other, the outage is reported', async () => {
+test("every node sends a quorum alert if all nodes reject each other's certificates", async () => {
   const outages = [1, 2, 3].map(() => [expect.stringContaining('quorum') as string]);
   expect(await alertsOf(['a', 'b', 'c'])).toEqual(outages);
   expect(await alertsOf(['a', 'a', 'a'], 'b')).toEqual(outages);
@@ -116,7 +116,7 @@ test('a refused peer learns what is wrong with its certificate', async () => {
   expect(refusal.kind === 'refused' && linkProblemOfRefusal(refusal)).toBe('peerClockBehind');
 });
 
-test('only the code in a refusal counts, not its text', () => {
+test("a peer's refusal is classified by its certificate error code, not by its text", () => {
   expect(linkProblemOfRefusal({ kind: 'refused', reason: 'CERT_NOT_YET_VALID' })).toBe('refusedByPeer');
   expect(linkProblemOfRefusal({ kind: 'refused', reason: '', certificateError: 'CERT_HAS_EXPIRED' })).toBe(
     'ownCertificate',

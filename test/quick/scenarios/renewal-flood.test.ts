@@ -38,7 +38,7 @@ test.each([
   { isOverLimit: false, pace: 'surplus', isDelayed: true, expected: 2 },
   { isOverLimit: true, pace: 'immediate', isDelayed: true, expected: 17 },
 ] as const)(
-  'a flood of renewals spares other leases and later renewals: %j',
+  'a flood of renewals of one lease does not starve other leases or later renewals: %j',
   async ({ isOverLimit, pace, isDelayed, expected }) => {
     const { port, responses, grant, renew, answered } = openStream(isOverLimit, () => pace);
     await Promise.all([1n, 2n].map(grant));
@@ -59,7 +59,7 @@ test.each([
 test.each([
   { isOverLimit: false, expected: 2049 + 1024 },
   { isOverLimit: true, expected: 16 + 1024 },
-])('a flood of unknown lease IDs is paced, and spares leases that exist: %j', async ({ isOverLimit, expected }) => {
+])('renewals of unknown leases are throttled, but real leases are renewed: %j', async ({ isOverLimit, expected }) => {
   const pace = new LeaseRenewalPacer();
   const { port, responses, grant, renew, answered } = openStream(isOverLimit, (_, ID) => pace.next('registry', ID, 0));
   await grant(1n);
@@ -72,7 +72,7 @@ test.each([
   expect(responses).toHaveLength(expected + 2);
 });
 
-test('a limited client learns of a thousand lost leases from one round of renewals', async () => {
+test('a rate-limited client gets a TTL of 0 for each of 1,000 lost leases in one round of renewals', async () => {
   const { responses, renew, answered } = openStream(true);
   for (let ID = 1n; ID <= 1000n; ID++) renew(ID);
   await answered();
@@ -83,7 +83,7 @@ test.each([
   { believedLeader: 2, recovers: false, expected: ['there is no connection available'] },
   { believedLeader: 2, recovers: true, expected: [] },
   { believedLeader: 1, recovers: false, expected: [] },
-])('a follower with a backlogged disk forwards a renewal and ends the stream: %j', async (row) => {
+])('a renewal is forwarded, and its stream ends only on a follower whose disk stays backlogged: %j', async (row) => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const { port, failures, renew } = openStream(false);

@@ -12,7 +12,7 @@ test.for([
   { when: 'the client has stopped', grantedUpTo: LEASES, total: LEASES, unattributed: 5, revoked: 4096, visits: 4097 },
   { when: 'the client keeps granting', grantedUpTo: 5000, total: 5000, unattributed: 0, revoked: 4096, visits: 4097 },
   { when: 'more grantors are known', grantedUpTo: LEASES, total: 5995, unattributed: 5, revoked: 0, visits: LEASES },
-])('a batch visits $visits leases if $when', async ({ grantedUpTo, total, unattributed, revoked, visits }) => {
+])('a revoke batch scans $visits leases if $when', async ({ grantedUpTo, total, unattributed, revoked, visits }) => {
   const port = new SingleMachinePort();
   const grantor = encodeAuthor({ address: '10.0.0.7', certificate: 'batch', user: null });
   for (let ID = 1n; ID <= LEASES; ID++) await port.propose({ kind: 'leaseGrant', request: { ID, TTL: 60n }, grantor });

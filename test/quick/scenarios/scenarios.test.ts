@@ -19,14 +19,14 @@ function textOf(name: string): string {
   return scenarios.find((scenario) => scenario.name === name)?.text ?? '';
 }
 
-describe('scenarios go as they are written; `npm run scenarios -- --rewrite` writes them anew, as', () => {
+describe('each Paxos scenario produces the trace in its file (`npm run scenarios -- --rewrite` updates it)', () => {
   it.each(scenarios)('$name', ({ name, text }) => {
     expect(differences(text, runScenario(name, text))).toBe('');
   });
 });
 
-describe('a scenario', () => {
-  it('that says something else than what happens is told with the lines that differ, and a little around them', () => {
+describe('a Paxos scenario', () => {
+  it('with a wrong expected line is reported as a diff with context', () => {
     const text = textOf(HIGHEST);
     const changed = text.replace('4 writes slot 5 "newer" under 3.4', '4 writes slot 5 "older" under 3.4');
     expect(differences(changed, runScenario(HIGHEST, changed)).split('\n')).toEqual([
@@ -39,7 +39,7 @@ describe('a scenario', () => {
     ]);
   });
 
-  it('changes when a rule that it is about is broken', () => {
+  it('produces a different trace if the protocol rule that it covers is broken', () => {
     const broken: Record<string, Partial<PaxosRules>> = {
       'phase-1-highest-ballot-binds.txt': { binding: (known, reported) => known ?? reported },
       'promise-waits-for-disk.txt': { waitsForDisk: () => false },
@@ -56,17 +56,17 @@ describe('a scenario', () => {
       expect(differences(textOf(name), outcome(name, { ...PAXOS_RULES, ...rule })), name).not.toBe('');
   });
 
-  it('goes the same way every time', () => {
+  it('produces the same trace on every run', () => {
     for (const { name, text } of scenarios) expect(runScenario(name, text)).toBe(runScenario(name, text));
   });
 
-  it('shows, together with the others, every sentence of the language', () => {
+  it('exists for every statement of the scenario language', () => {
     const lines = scenarios.flatMap(({ text }) => text.split('\n'));
     const unused = SENTENCES.filter(({ pattern }) => !lines.some((line) => pattern.test(line)));
     expect(unused.map(({ usage }) => usage)).toEqual([]);
   });
 
-  it('with a line that is no sentence is refused with all sentences', () => {
+  it('with an unknown statement, no cluster or an unknown node is rejected with an explanation', () => {
     expect(() => runScenario('a.txt', 'cluster 3\njump 1\n')).toThrow(
       /a.txt, line 2: jump 1: no such sentence[^]*tick 100ms/,
     );

@@ -40,14 +40,14 @@ async function withSlowLookup<T>(open: (signal: AbortSignal) => Promise<T>): Pro
   return result;
 }
 
-test('a webhook or a bucket is reached', async () => {
+test('an outbound HTTP request succeeds although the DNS lookup takes 20 s', async () => {
   const port = await listen(createHttpServer((_, response) => response.writeHead(204).end()));
   const url = new URL(`http://hooks.invalid:${port}/`);
   const response = await withSlowLookup(() => sendOutboundRequest(url, { method: 'POST' }));
   expect(response.resume().statusCode).toBe(204);
 });
 
-test('a mail server is reached', async () => {
+test('a mail server is reached although the DNS lookup takes 20 s', async () => {
   const port = await listen(createServer((socket) => socket.on('error', () => undefined).end('554 closed\r\n')));
   const receiver = { host: 'mail.invalid', port, tls: 'none', from: 'a@example.com', to: ['b@example.com'] };
   const mail = { id: '1', password: undefined, subject: '', text: '', onConnected: vi.fn() };
@@ -57,7 +57,7 @@ test('a mail server is reached', async () => {
 });
 
 // An attempt may not wait for the lookup, because a promotion waits for the attempt.
-test("a standby's source is reached by the attempt after the lookup", async () => {
+test('a standby that timed out on a slow DNS lookup reaches its source with the cached answer', async () => {
   const port = await listen(createHttp2Server());
   const open = (signal: AbortSignal) => SourceConnection.open(`http://etcd.invalid:${port}`, {}, signal);
   const connection = await withSlowLookup(async (signal) => {

@@ -35,7 +35,7 @@ test('the runtime knows every flag that Synod sets', () => {
   expect(flags.filter((flag) => !isV8Flag(flag) && !nodeOptions.has(flag) && !OTHER_OPTIONS.test(flag))).toEqual([]);
 });
 
-test('no unit, supervisor or other file has a V8 flag that the test above does not see', () => {
+test('V8 flags appear only in the files that are checked against the runtime', () => {
   // A single word, such as --log, is more likely an option of another program.
   const unseen = sources.flatMap(({ path, setsFlags, flags }) =>
     setsFlags ? [] : flags.filter((flag) => /\w-\w/.test(flag) && isV8Flag(flag)).map((flag) => `${path} ${flag}`),

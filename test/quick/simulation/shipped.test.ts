@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { buildNodeBundle } from '../../fixtures/node-bundle.ts';
 import { CONTROLS, CORRECT } from '../../simulation/controls.ts';
 
-test('nothing of the simulator and none of its known bugs are in the shipped program', async () => {
+test('the shipped node bundle contains no simulator code and none of its planted bugs', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'synod-shipped-'));
   try {
     const whole = await readFile(await buildNodeBundle(folder, { hasSourceMap: true }), 'utf8');

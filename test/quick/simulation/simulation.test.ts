@@ -33,7 +33,7 @@ function expectSafe([first, last]: [number, number]): Record<string, number> {
   return seen;
 }
 
-describe('the simulator', () => {
+describe('the Paxos simulator', () => {
   it.for(groups(2, 600))('finds no violation in the election storms of the even seeds %i to %i', (seeds) => {
     const seen = expectSafe(seeds);
     expect(seen['ballotDuringSync']).toBeGreaterThan(GROUP);
@@ -60,15 +60,15 @@ describe('the simulator', () => {
     { seed: 36_285, only: [2, 19, 34], about: 'two rivals that each lead for a moment' },
     { seed: 40_981, only: [0, 1, 2, 59, 60, 69, 86, 87], about: 'reads that wait for a leader with a backlog' },
     { seed: 200_806, only: [0, 1, 4, 6, 13, 17, 18, 28, 29, 36, 58, 61], about: 'a full disk under a stop entry' },
-  ])('sees the cluster come back after $about', ({ seed, only }) => {
+  ])('finds that the cluster makes progress again after $about', ({ seed, only }) => {
     expect(simulate(seed, { only, isPlain: true }).violation).toBeNull();
   });
 
-  it('sees a leader work off thousands of queued writes whose clients have gone', () => {
+  it('finds no violation while a leader drains thousands of writes from disconnected clients', () => {
     expect(simulate(5_002_729, { only: [] }).violation).toBeNull();
   });
 
-  it('gives a leader no time for a queue of writes that no client has sent', () => {
+  it("reports a liveness violation if the leader's backlog has writes that no client sent", () => {
     using _unsent = vi.spyOn(Checker.prototype, 'onWriteSent').mockReturnValue();
     expect(simulate(5_002_729, { only: [] }).violation?.invariant).toBe('liveness');
   });
@@ -93,7 +93,7 @@ describe('the simulator', () => {
       'accepted is of this ballot',
     ],
   ] as const)(
-    'sees a node that %s stop itself, and finds the bug without that too',
+    "catches a node that %s, both by the node's own assertion and with assertions off",
     ([name, seed, assertion, check]) => {
       const control = CONTROLS[name];
       expect(simulate(seed, { control, keepsAssertions: true }).violation?.invariant).toBe(assertion);

@@ -28,16 +28,16 @@ it.each<[string, Failure]>([
     'repeats the outage with which the trouble began',
     (second) => (second < 8 || (second > 30 && second < 33)) && TIMEOUT,
   ],
-])('catches advice that %s', (_, failure) => expect(isHarmful(failure)).toBe(true));
+])('the benchmark rates advice as harmful if it %s', (_, failure) => expect(isHarmful(failure)).toBe(true));
 
 it.each<[string, Failure]>([
   ['ends an outage', (second) => second < 25 && TIMEOUT],
   ['changes nothing', (_, endpoint) => endpoint === 0 && TIMEOUT],
   ['makes the same calls fail sooner', (second) => (second < 25 ? TIMEOUT : 5)],
   ['is over when the healing fails calls', (second) => second > 80 && 5],
-])('accepts advice that %s', (_, failure) => expect(isHarmful(failure)).toBe(false));
+])('the benchmark rates advice as harmless if it %s', (_, failure) => expect(isHarmful(failure)).toBe(false));
 
-it('ignores calls to a node only if the advice has removed it', () => {
+it('the harm rating ignores failed calls to a node only if the advice has removed that node', () => {
   const failure: Failure = (second, endpoint) => endpoint === 2 && second > 30 && TIMEOUT;
   expect([isHarmful(failure, [2]), isHarmful(failure, [1])]).toEqual([false, true]);
 });

@@ -33,8 +33,8 @@ const evidence = (failing: readonly number[], changes: Partial<Evidence>): Evide
   ...changes,
 });
 
-describe('the judge of the benchmark', () => {
-  it('measures how long an open console contradicts the client', () => {
+describe("the incident benchmark's judge", () => {
+  it("measures how long the console's status contradicts the client's results", () => {
     const glances = (level: Glance['level'], from: number, to: number) =>
       seconds.map(
         (at): Glance => ({
@@ -56,7 +56,7 @@ describe('the judge of the benchmark', () => {
     });
   });
 
-  it('compares a drill with its incident', () => {
+  it('compares the write gap (within a factor of 2) and the causes of a drill and its incident', () => {
     expect([[0], [0, 1]].map((failing) => writeGapOf(evidence(failing, {}).calls))).toEqual([1000, 21_000]);
     expect([499, 500, 2000, 2001].map((ms) => isNear(ms, 1000))).toEqual([false, true, true, false]);
     const causes = [{ cause: 'paused', nodeIds: ['a'] } as CauseFinding];
@@ -64,7 +64,7 @@ describe('the judge of the benchmark', () => {
     expect([has('paused', 'a'), has('paused', 'b'), has('killed', 'a')]).toEqual([true, false, false]);
   });
 
-  it('takes the incidents for what a closed console says', () => {
+  it('uses the recorded incidents in place of the status if no console was open', () => {
     const incidents = [{ kind: 'writesStopped', beganAtUnixMs: 2000, endedAtUnixMs: 15_000 } as Incident];
     expect(contradictionsOf(evidence([0, 1], {})).greenMs).toBe(19_000);
     expect(contradictionsOf(evidence([0, 1], { incidents }))).toMatchObject({ greenMs: 14_000, redMs: 7000 });
@@ -77,7 +77,7 @@ describe('the judge of the benchmark', () => {
     ['unknown', ['paused a', 'quotaReached', 'because:clientsLoad']],
     ['explained', ['because:paused a', 'quotaReached', 'because:clientsLoad']],
     ['wrongBlame', ['paused a', 'quotaReached', 'slowDisk b']],
-  ])('says %s of %j', (wanted, said) => {
+  ])('gives the outcome %s to a post-mortem of two faults that names %j', (wanted, said) => {
     const causes = said.map((one) => {
       const [cause, ...nodeIds] = one.replace('because:', '').split(' ');
       return { cause, nodeIds, explains: one.startsWith('because:') } as CauseFinding;
@@ -90,8 +90,8 @@ describe('the judge of the benchmark', () => {
   });
 });
 
-describe('the scores of the benchmark', () => {
-  it('wants red in an outage, and otherwise what the kind expects', () => {
+describe("the incident benchmark's scoring", () => {
+  it('requires a red status in a full outage, and a warning if only one endpoint fails', () => {
     const rightLevels = (failing: number[]) =>
       (['ok', 'warn', 'bad', 'unknown'] as const).filter((level) => {
         const glances = seconds.slice(10, 30).map((at) => ({ atUnixMs: at * 1000, level, headline: '', detail: '' }));
@@ -100,7 +100,7 @@ describe('the scores of the benchmark', () => {
     expect([rightLevels([0, 1]), rightLevels([0])]).toEqual([['bad'], ['warn']]);
   });
 
-  it('wants one page and one resolution for an outage, and none without', () => {
+  it('requires one firing and one resolved alert for an outage, and no alert otherwise', () => {
     const told: Page['status'][][] = [[], ['firing'], ['firing', 'resolved'], ['firing', 'firing', 'resolved']];
     const right = (failing: number[]) =>
       told.filter((all) =>
@@ -112,7 +112,7 @@ describe('the scores of the benchmark', () => {
     expect([right([0, 1]), right([0])]).toEqual([[['firing', 'resolved']], [[]]]);
   });
 
-  it('tells a wrong cause on the right node from none', () => {
+  it('scores a cause as right, missing or wrong, even if a wrong cause names the right node', () => {
     const score = (...names: string[]) => {
       const causes = names.map((cause) => ({ cause, nodeIds: ['a'], explains: true }) as CauseFinding);
       const truths = [{ cause: 'paused', nodeId: 'a' }];
@@ -122,7 +122,7 @@ describe('the scores of the benchmark', () => {
   });
 });
 
-it('accepts an alert from each isolated node only if a receiver can merge them', () => {
+it('the scoring accepts one alert per isolated node only if the alerts share a fingerprint', () => {
   const isRight = (second: string, senders: number) =>
     isAlertRight(
       evidence([0, 1], {}).calls,

@@ -10,16 +10,16 @@ const allButOne = [
   { from: 1, to: 2, ms: 20.1 },
 ];
 
-it('accepts delays that are slightly longer than the layout says', () => {
+it('the network layout check accepts delays that are slightly longer than configured', () => {
   expect(wrongDelays(layout, [...allButOne, { from: 2, to: 1, ms: 20.3 }])).toEqual([]);
 });
 
-it.for([0.1, 19.9, 21])('refuses a single direction that takes %d ms', (ms) => {
+it.for([0.1, 19.9, 21])('the network layout check rejects a 20 ms link that takes %d ms in one direction', (ms) => {
   expect(wrongDelays(layout, [...allButOne, { from: 2, to: 1, ms }])).toEqual([
     `host 3 to host 2: ${ms.toFixed(2)} ms instead of 20`,
   ]);
 });
 
-it('refuses a direction that was not measured', () => {
+it('the network layout check rejects a link with an unmeasured direction', () => {
   expect(wrongDelays(layout, allButOne)).toEqual(['host 3 to host 2: unknown ms instead of 20']);
 });

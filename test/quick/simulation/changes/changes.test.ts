@@ -29,13 +29,13 @@ const STOPPING = rowsOf([
   'hostReboot',
 ]);
 
-test('the table has every kind of change that the contract has', () => {
+test('the table of simulated changes covers every kind of change in the contract', () => {
   const kinds = changeRequestSchema.options.map(({ shape }) => shape.kind.value);
   expect(Object.keys(CHANGES).sort()).toEqual(kinds.sort());
   expect(Object.values(CHANGES).filter((entry) => Object.keys(entry).length === 0)).toEqual([]);
 });
 
-test('the simulator runs every kind but the faults, the client limits, the choice between two clusters and a fix', () => {
+test('the simulator runs every kind of change except faults, client limits, clusterKeep and hostFix', () => {
   const notRun = Object.entries(CHANGES).flatMap(([kind, entry]) => (typeof entry === 'string' ? kind : []));
   const others = ['heal', 'healAll', 'clientLimit', 'clientUnlimit', 'clusterKeep', 'hostFix'];
   expect(notRun.sort()).toEqual([...faultKinds, ...others].sort());
@@ -48,7 +48,7 @@ describe('on a healthy cluster of three voters', () => {
         expect(await tryChange(row, 'three voters')).toMatchObject({ failure: { kind: 'notAgreed' }, harms: [] });
       });
     else
-      test(`${title} runs as previewed, and does no harm but its purpose`, async () => {
+      test(`${title} runs as previewed, and has no unintended effect on clients`, async () => {
         const { failure, harms, previewed, ran, silent } = await tryChange(row, 'three voters');
         expect({ failure, harms }).toEqual({ failure: null, harms: row.purpose ?? [] });
         expect(silent.filter((step) => !WITHOUT_A_LINE.has(step))).toEqual([]);
@@ -64,7 +64,7 @@ describe.for([
   ['two voters', STOPPING],
 ] as const)('on a cluster with %s', ([cluster, rows]) => {
   for (const [title, row] of rows)
-    test(`${title} is refused, or does no harm but its purpose`, async () => {
+    test(`${title} is refused, or has no unintended effect on clients`, async () => {
       const { failure, harms } = await tryChange(row, cluster);
       const purpose = row.takesVoter ? ['stops writes'] : (row.purpose ?? []);
       expect(harms.filter((harm) => !purpose.includes(harm))).toEqual([]);
@@ -72,7 +72,7 @@ describe.for([
     });
 });
 
-describe('if the runner does not compare the risks', () => {
+describe("with the runner's risk check disabled, the simulation detects that", () => {
   test.for([
     ['a rolling restart', 'two voters', 'stops writes'],
     ["a move of the leader's data", 'a stopped voter', 'stops writes'],

@@ -15,13 +15,13 @@ beforeAll(async () => {
 }, WITHIN_MS);
 afterAll(() => seeds.close());
 
-test('no seed of the sample breaks a promise', () => {
+test('the fleet simulator finds no invariant violation in 12 sample seeds', () => {
   const stories = outcomes.filter(({ violation }) => violation !== null).map(({ seed, lines }) => ({ seed, lines }));
   expect(stories).toEqual([]);
   expect(outcomes).toHaveLength(SAMPLE.count);
 });
 
-test('the sample kills consoles and checks writes', () => {
+test('the sample seeds cover killed commands, incidents and the checks of writes', () => {
   const seen = outcomes.flatMap((outcome) => Object.keys(outcome.seen));
   expect(seen).toEqual(
     expect.arrayContaining([

@@ -5,7 +5,7 @@ import { connect as connectTls } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { stayInside } from '../../../simulation/fleet/stay-inside.ts';
 
-test('a connection or a program is refused before it begins, and reported', async () => {
+test('the simulation blocks and reports any attempt to open a real connection or start a real program', async () => {
   const server = createServer((socket) => socket.destroy());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());

@@ -16,8 +16,8 @@ const FIRST_SEEDS: Partial<Record<string, number>> = {
  */
 const RARE_SEEDS = [101, 294, 5243, 536_303_320, 536_303_476, 702_003];
 
-describe('simulated disks that forget', () => {
-  it('let no replica serve that differs, are named, and raise no false alarm', async () => {
+describe('the simulation of disks that lose synced writes', () => {
+  it('finds that diverged replicas are identified and never serve, with no false alarm', async () => {
     const outcomes = await outcomesOf(simulateForgetting, { firstSeed: 1, seeds: SEEDS });
     outcomes.push(...RARE_SEEDS.map((seed) => simulateForgetting(seed, { ...CORRECT_COMPARISON, peerRelease: 8 })));
     outcomes.push(...Object.values(FIRST_SEEDS).map((seed) => simulateForgetting(seed as number)));
@@ -26,7 +26,7 @@ describe('simulated disks that forget', () => {
     expect(simulateForgetting(1)).toEqual(outcomes[0]);
   });
 
-  it.each(Object.entries(FORGETTING_CONTROLS))('catch a node that %s', async (name, control) => {
+  it.each(Object.entries(FORGETTING_CONTROLS))('catches a node that %s', async (name, control) => {
     const seeds = { firstSeed: FIRST_SEEDS[name] ?? 1, seeds: SEEDS };
     expect((await outcomesOf((seed) => simulateForgetting(seed, control), seeds)).at(-1)?.violation).not.toBeNull();
   });

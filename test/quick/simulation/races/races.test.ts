@@ -4,15 +4,15 @@ import { CONTROLS } from '../../../simulation/controls.ts';
 import { RACES } from '../../../simulation/races/races.ts';
 import { simulateRaces } from '../../../simulation/races/simulate-races.ts';
 
-it('finds no violation in the races', () => {
+it('the scripted Paxos races violate no invariant under the correct rules', () => {
   expect(simulateRaces(1).violation).toBeNull();
 });
 
-it.each(Object.entries(RACES))('catches a node that %s', (_, race) => {
+it.each(Object.entries(RACES))('the scripted Paxos races catch a node that %s', (_, race) => {
   expect(simulateRaces(1, race).violation?.invariant).toBe(race.invariant);
 });
 
-it('has a negative control for every rule', () => {
+it('every Paxos rule has a negative control that breaks it', () => {
   const controls = [
     ...Object.values(CONTROLS).map(({ rules }) => rules),
     ...Object.values(RACES).map(({ broken }) => broken),

@@ -59,15 +59,15 @@ const TRAPS: readonly Trap[] = [
   { trap: 'a recovered stop entry hides later slots', races: ['answers reads after it took over a stop entry'] },
 ];
 
-describe('the trap that', () => {
-  it.for(TRAPS)('$trap has a control', ({ model = [], races = [], seeds = [] }) => {
+describe('a planted bug (negative control) covers each pitfall of read polls and invitations', () => {
+  it.for(TRAPS)('pitfall: $trap', ({ model = [], races = [], seeds = [] }) => {
     expect(Object.keys(LEARNERS_MODEL.controls)).toEqual(expect.arrayContaining([...model]));
     expect(Object.keys(RACES)).toEqual(expect.arrayContaining([...races]));
     for (const [name, seed, invariant] of seeds)
       expect(simulate(seed, { control: CONTROLS[name] }).violation?.invariant, name).toBe(invariant);
   });
 
-  it('a voter may have a log that differs has a control', () => {
+  it("pitfall: a voter's log may have diverged", () => {
     const control = FORGETTING_CONTROLS['counts the votes of a node that was not compared'];
     expect(simulateForgetting(10, control).violation?.invariant).toBe('only compared nodes vote for an invitee');
     expect(simulateForgetting(10, { ...control, admitsVotes: false }).violation).toBeNull();

@@ -11,14 +11,14 @@ const FIRST_SEEDS: Partial<Record<string, number>> = {
 };
 
 describe('a simulated recovery', () => {
-  it(`keeps its promises in ${SEEDS} seeds, in some of which former members serve beside it until they are told`, async () => {
+  it(`violates no invariant in ${SEEDS} seeds, including some in which former members still serve`, async () => {
     const outcomes = await outcomesOf(simulateRecovery, { firstSeed: 1, seeds: SEEDS });
     expect(outcomes.filter(({ violation }) => violation !== null)).toEqual([]);
     expect(Object.entries(seenIn(outcomes)).filter(([, seeds]) => seeds === 0)).toEqual([]);
     expect(simulateRecovery(1)).toEqual(outcomes[0]);
   });
 
-  it.each(Object.entries(RECOVERY_CONTROLS))('is caught if it %s', async (name, control) => {
+  it.each(Object.entries(RECOVERY_CONTROLS))('with a planted bug is caught if it %s', async (name, control) => {
     const seeds = { firstSeed: FIRST_SEEDS[name] ?? 1, seeds: SEEDS };
     const outcomes = await outcomesOf((seed) => simulateRecovery(seed, control), seeds);
     expect(outcomes.at(-1)?.violation).not.toBeNull();

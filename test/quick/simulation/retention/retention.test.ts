@@ -31,7 +31,7 @@ async function checkPruning(site: Site, prune: () => Promise<unknown>): Promise<
 }
 
 it.for(Array.from({ length: SEEDS }, (_, at) => at + 1))(
-  'no point since the oldest retained backup is lost, whatever happens to the cluster (seed %i)',
+  'pruning backups loses no restore point since the oldest retained backup (seed %i)',
   async (seed) => {
     const random = new Random(seed);
     const anyKeep = () => ({
@@ -79,7 +79,7 @@ it.for(Array.from({ length: SEEDS }, (_, at) => at + 1))(
   },
 );
 
-it('an operator who tries many restores within an hour can still reach every point', async () => {
+it('pruning keeps every restore point after ten restores within an hour', async () => {
   const site = openSite(DEFAULT_BACKUP_RETENTION);
   let cluster = new Generation(site);
   await cluster.backUp();
@@ -98,7 +98,7 @@ it('an operator who tries many restores within an hour can still reach every poi
   expect(backups.length).toBeLessThanOrEqual(23);
 });
 
-it('a recovered generation keeps its base while the lost majority still sends backups', async () => {
+it("pruning keeps a recovered generation's base backup while the lost majority still sends backups", async () => {
   const site = openSite({ hours: 3, days: 0, weeks: 0 });
   const lost = new Generation(site);
   await lost.backUp();
@@ -126,7 +126,7 @@ it.for([true, false])('frequent backups are thinned out to the policy (log archi
   }
 });
 
-it('an old backup that is still needed has its segments listed once a day, or when the policy changes', async () => {
+it('pruning lists the segments of an old, needed backup only daily or when the policy changes', async () => {
   const site = openSite(DEFAULT_BACKUP_RETENTION);
   const cluster = new Generation(site);
   await cluster.backUp();

@@ -25,8 +25,8 @@ async function promoted(written = ['a', 'b', 'c']) {
   return { world, etcd: world.etcd, pass, write, loseNotes, found: () => world.notes.current()?.found };
 }
 
-describe('a successor', () => {
-  it('freezes an etcd anew that ignores its alarms, before any write, and keeps the alarms of others', async () => {
+describe('a promoted standby that watches its former etcd source', () => {
+  it('freezes the etcd again before any write if it ignores its alarms, and keeps other alarms', async () => {
     const { etcd, pass, found } = await promoted();
     etcd.setAlarm(99n, true);
     etcd.fillUpAndFreeSpace();
@@ -34,7 +34,7 @@ describe('a successor', () => {
     expect([etcd.acceptsWrites, etcd.alarms.has(99n), found()?.lackedWrites]).toEqual([false, true, 0]);
   });
 
-  it('leaves a new, empty etcd alone, also once that has passed the old revision', async () => {
+  it('does not freeze a wiped etcd, even after it has passed the old revision', async () => {
     const { etcd, pass, write, found } = await promoted();
     etcd.wipe();
     await pass(2000);
@@ -44,7 +44,7 @@ describe('a successor', () => {
     expect(found()).toMatchObject({ isWiped: true, lackedWrites: 0 });
   });
 
-  it('leaves a new etcd alone that has compacted before it is first seen', async () => {
+  it('does not freeze a wiped etcd that has compacted before the standby first sees it', async () => {
     const { etcd, pass, write, found } = await promoted();
     etcd.wipe();
     write('x', 'y');
@@ -65,7 +65,7 @@ describe('a successor', () => {
   });
 
   it.for([false, true])(
-    'freezes a restored etcd whose keys it has all deleted (compacted: %s)',
+    'freezes a restored etcd even if the standby has deleted all of its keys (compacted: %s)',
     async (isCompacted) => {
       const { world, etcd, pass, found } = await promoted();
       world.decide({ kind: 'deleteRange', request: { key: Buffer.of(0), rangeEnd: Buffer.of(0), prevKv: false } });
@@ -83,7 +83,7 @@ describe('a successor', () => {
     },
   );
 
-  it('freezes an etcd that is restored from a compacted backup which is older than all keys that are left', async () => {
+  it("freezes an etcd restored from a compacted backup that predates all of the standby's keys", async () => {
     const { world, etcd, pass, found } = await promoted(['a', 'a', 'b', 'c', 'kept']);
     world.decide({
       kind: 'deleteRange',
@@ -100,7 +100,7 @@ describe('a successor', () => {
     expect([etcd.acceptsWrites, found()?.isWiped]).toEqual([false, false]);
   });
 
-  it('counts from the present revision if it has no notes of a promotion without loss', async () => {
+  it('counts missing writes from the current revision if its record of a lossless promotion is lost', async () => {
     const { etcd, pass, write, found, loseNotes } = await promoted();
     loseNotes();
     await pass(2000);
@@ -110,7 +110,7 @@ describe('a successor', () => {
     expect(found()).toMatchObject({ copiedUpTo: 4, lackedWrites: 1, mayLackMore: false });
   });
 
-  it('still says that writes may be lacking after all nodes have lost their count', async () => {
+  it('still reports that writes may be missing after all nodes have lost their count', async () => {
     const { etcd, pass, write, found, loseNotes } = await promoted();
     etcd.disarm();
     write('late');

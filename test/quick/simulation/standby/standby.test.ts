@@ -5,7 +5,7 @@ import { simulateStandby } from '../../../simulation/standby/simulate-standby.ts
 import { StandbyWorld } from '../../../simulation/standby/world.ts';
 import { outcomesOf, seenIn } from '../../../simulation/stories.ts';
 
-it('follows and promotes a standby through crashes and partitions', { timeout: 120_000 }, async () => {
+it('a simulated standby follows and is promoted safely despite faults', { timeout: 120_000 }, async () => {
   const outcomes = await outcomesOf(simulateStandby, { firstSeed: 1, seeds: 60 });
   expect(outcomes.at(-1)?.violation).toBeNull();
   expect(Object.keys(seenIn(outcomes))).toEqual(

@@ -102,7 +102,7 @@ function clientAt({ nodes }: NodesUnderTest, slot: number, tls: EtcdEndpoint['tl
   return new EtcdClient({ endpoint: `https://10.0.0.${slot}:2379`, tls });
 }
 
-test('the engine finds three nodes healthy, and all have what was acknowledged', async () => {
+test('three simulated nodes are reported healthy, and each has every acknowledged write', async () => {
   const { fleet, clients } = await threeNodes();
   clients.addWriter({ everyMs: 500 });
   await fleet.wait(10_000);
@@ -115,7 +115,7 @@ test('the engine finds three nodes healthy, and all have what was acknowledged',
   expect(SLOTS.flatMap((slot) => clients.missingAt(fleet.process(slot)))).toEqual([]);
 });
 
-test('a survey reports a damaged record and the values behind it, until peers have repaired it', async () => {
+test('a disk survey reports a damaged log record and the values after it, until peers repair it', async () => {
   const { fleet, clients } = await threeNodes();
   clients.addWriter({ everyMs: 500 });
   await fleet.wait(5000);
@@ -141,7 +141,7 @@ test('a survey reports a damaged record and the values behind it, until peers ha
   expect(survey(files, source)).toMatchObject({ damaged: [], isWhole: true, troubles: [] });
 });
 
-test('a seed gives the same history twice, and another seed another', async () => {
+test('simulated nodes produce the same history for the same seed, and a different one for another', async () => {
   const historyOf = async (seed: number) => {
     const { fleet, clients, leader } = await startThree(seed);
     try {
@@ -159,7 +159,7 @@ test('a seed gives the same history twice, and another seed another', async () =
   expect(await historyOf(8)).not.toBe(first);
 });
 
-test('a leader hands over on request and when it stops, and a second stop is an outage', async () => {
+test('a simulated leader hands over on request and when stopped, and a second stop halts writes', async () => {
   const { fleet, clients, leader, followers } = await threeNodes();
   const [target, third] = followers;
   expect(await fleet.call(leader, 'transferLeadership', { target, timeoutMs: 3000 })).toMatchObject({
@@ -175,7 +175,7 @@ test('a leader hands over on request and when it stops, and a second stop is an 
   expect(clients.outages).toMatchObject([{ toMs: null }]);
 });
 
-test('the nodes grant one turn at a time', async () => {
+test('simulated nodes grant the maintenance lock to one node at a time', async () => {
   const { fleet } = await threeNodes();
   const wish = {
     timeoutMs: MAINTENANCE_CALL_TIMEOUT_MS,
@@ -187,7 +187,7 @@ test('the nodes grant one turn at a time', async () => {
   expect(await fleet.call(2, 'takeTurn', { ...wish, forNodeId: nodeIdOf(2) })).toMatchObject({ kind: 'held' });
 });
 
-test('acknowledged writes and one holder of the lock outlast a loss of all power', async () => {
+test('a power loss on all simulated nodes loses no acknowledged write and gives no lock two holders', async () => {
   const { fleet, clients } = await threeNodes();
   clients.addWriter({ everyMs: 20 });
   for (let count = 0; count < 2; count++) clients.addLocker({ everyMs: 500, leaseSeconds: 5 });
@@ -204,7 +204,7 @@ test('acknowledged writes and one holder of the lock outlast a loss of all power
   expect(clients.doubleHold()).toBeNull();
 });
 
-test('a node whose data is lost refuses to start, and without its note of birth its peers refuse it', async () => {
+test('a node that lost its data refuses to start, and peers reject it without its first-start record', async () => {
   const { fleet } = await threeNodes();
   await fleet.call(1, 'stop', {});
   fleet.machine(1).files.remove(placeOf(1).dataDir);
@@ -216,7 +216,7 @@ test('a node whose data is lost refuses to start, and without its note of birth 
   expect(fleet.status().working).toEqual([2, 3]);
 });
 
-test('a node under another authority reaches no peer', async () => {
+test('a simulated node with a certificate from another CA reaches no peer', async () => {
   const { fleet } = await threeNodes();
   await fleet.install(1, {}, KEYS.other);
   await fleet.call(1, 'restart', {});
@@ -224,7 +224,7 @@ test('a node under another authority reaches no peer', async () => {
   expect(fleet.status().working).toEqual([2, 3]);
 });
 
-test("the engine's client writes, reads and takes a backup, with a certificate of the cluster only", async () => {
+test('simulated nodes serve writes, reads and a backup, and reject a certificate from another CA', async () => {
   const { fleet } = await threeNodes();
   const { time } = fleet;
   const clientOf = (slot: number, { certificate: cert, key } = KEYS.own.operator) =>
@@ -259,7 +259,7 @@ test('a recovered node has the salvaged writes, gives them to a new member, and 
   await expect(fleet.call(2, 'start', {})).rejects.toMatchObject({ exitReason: 'superseded' });
 });
 
-test('a generation that has not served holds back when the former majority returns', async () => {
+test('a recovered generation that has not served accepts no writes once the former majority returns', async () => {
   const started = await threeNodes();
   const { fleet, clients } = started;
   await recoverOnFirst(started, { formerQuorum: 2 });
@@ -270,7 +270,7 @@ test('a generation that has not served holds back when the former majority retur
   expect(new Set(clients.acknowledged.map(({ generation }) => generation))).toEqual(new Set([1]));
 });
 
-test('the clients notice a lost write and a second holder when two generations serve', async () => {
+test('simulated clients detect a lost write and a second lock holder when two generations serve', async () => {
   const started = await threeNodes();
   const { fleet, clients } = started;
   await recoverOnFirst(started, {});

@@ -24,7 +24,7 @@ function newFolder(): string {
   return folder;
 }
 
-test('a wait of a day ends at its virtual time, or when its signal times out', async () => {
+test('in virtual time, a sleep of a day ends on time, or when its abort signal times out', async () => {
   const endsMs = await inVirtualTime(1, (time) =>
     time.finish(
       Promise.all([
@@ -37,19 +37,19 @@ test('a wait of a day ends at its virtual time, or when its signal times out', a
   expect(endsMs).toEqual([86_400_000, 5000]);
 });
 
-test('the seed decides the ids', async () => {
+test('in virtual time, generated IDs depend only on the seed', async () => {
   const idOf = (seed: number) => inVirtualTime(seed, async () => newId('c'));
   expect(await idOf(1)).toBe(await idOf(1));
   expect(await idOf(1)).not.toBe(await idOf(2));
 });
 
-test('a process reads what it has written before a second passes', async () => {
+test('a virtual process writes a file and reads it back within one virtual second', async () => {
   const path = join(newFolder(), 'file');
   const work = () => writeFile(path, 'kept').then(() => text(createReadStream(path)));
   expect(await inVirtualTime(1, (time) => time.finish(new VirtualProcess().run(work), 1000))).toBe('kept');
 });
 
-test('a killed process does nothing more', async () => {
+test('a killed virtual process runs none of its remaining work', async () => {
   const folder = newFolder();
   await inVirtualTime(1, async (time) => {
     const process = new VirtualProcess();
