@@ -15,10 +15,10 @@ async function bundleWith(file: string) {
 }
 
 it.each(['test/world.ts', 'paxos/under-test/cluster.ts', 'storage/log-under-test.ts', 'paxos/core.test.ts'])(
-  'refuses a bundle with %s',
+  'the build rejects a bundle that imports the test code %s',
   (file) => expect(bundleWith(file)).rejects.toThrow(`${file} is test code`),
 );
 
-it.each(['engine/latest.ts', 'node_modules/library/test/index.js'])('takes %s', async (file) => {
+it.each(['engine/latest.ts', 'node_modules/library/test/index.js'])('the build accepts %s', async (file) => {
   expect((await bundleWith(file)).outputFiles[0]?.text).toContain('console.log(1)');
 });

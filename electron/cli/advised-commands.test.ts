@@ -39,7 +39,7 @@ function problemOf(program: Command, line: string): string | null {
   return null;
 }
 
-it('the parser accepts every advised command', () => {
+it('every synod command that a message suggests exists, with its options', () => {
   const program = createCliProgram('', {});
   const lines = advised();
   expect(lines.length).toBeGreaterThan(20);

@@ -19,7 +19,7 @@ it.for([
   '--state /tmp/status --json kv get status',
   '--cluster c kv get k -o json',
   'status orders --exit-code',
-])('"%s" means the same alone as among all commands', (line) => {
+])('"%s" parses the same with only its own command loaded as with all commands', (line) => {
   const words = line.split(' ');
   expect(reading((output) => createUsualProgram(words, '0', output), words)).toEqual(
     reading((output) => createCliProgram('0', output), words),
@@ -27,6 +27,6 @@ it.for([
 });
 
 it.for(['', 'kv', 'kv gte k', 'auth status', 'node status', 'help kv get', 'status of orders', 'drill run status'])(
-  '"%s" needs the whole program',
+  '"%s" cannot use the fast start, and loads all commands',
   (line) => expect(createUsualProgram(line.split(' '), '0', {})).toBeNull(),
 );

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { APP_ID } from './origin.ts';
 
-it("has the ID that the installer gives the application's shortcut", () => {
+it("the desktop application's ID matches the appId in electron-builder.yml", () => {
   expect(parse(readFileSync(new URL('../../electron-builder.yml', import.meta.url), 'utf8'))).toMatchObject({
     appId: APP_ID,
   });

@@ -8,16 +8,16 @@ const keyringWith = (mark: string, isAvailable = true): Keyring => ({
   decryptStringAsync: async (sealed) => ({ result: sealed.toString().slice(mark.length), shouldReEncrypt: false }),
 });
 
-it('uses the newer calls where there are no others', async () => {
+it("secrets are sealed and opened with a keyring that has only Electron's async calls", async () => {
   const sealing = await secretCipherOf(keyringWith('v11'), { usesSecretService: true });
   expect(await sealing?.open(await sealing.seal('secret'))).toBe('secret');
 });
 
-it('refuses the fixed key of Linux, whose mark means a real key on other systems', async () => {
+it('a v10 keyring is refused on Linux, where it means a fixed key, but accepted elsewhere', async () => {
   expect(await secretCipherOf(keyringWith('v10'), { usesSecretService: true })).toBeNull();
   expect(await secretCipherOf(keyringWith('v10'), { usesSecretService: false })).not.toBeNull();
 });
 
-it('refuses a keyring that is not available', async () => {
+it('an unavailable keyring is not used to seal secrets', async () => {
   expect(await secretCipherOf(keyringWith('v11', false), { usesSecretService: false })).toBeNull();
 });

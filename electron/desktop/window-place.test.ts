@@ -11,7 +11,7 @@ const laptop = { x: 0, y: 25, width: 1440, height: 875 };
 const screen = { x: 1440, y: 0, width: 2560, height: 1440 };
 const place = { x: 1600, y: 40, width: 1800, height: 1200, isMaximized: false };
 
-it('reads the saved place, and nothing from an invalid file', () => {
+it('saved window bounds are read back, and a missing or invalid file yields none', () => {
   const path = join(folder, 'window.json');
   expect(readWindowBounds(path)).toBeNull();
   saveWindowBounds(path, place);
@@ -21,7 +21,7 @@ it('reads the saved place, and nothing from an invalid file', () => {
   saveWindowBounds(join(folder, 'missing', 'window.json'), place);
 });
 
-it('keeps a place on a present display and drops others', () => {
+it('saved window bounds are kept only if they lie on a connected display', () => {
   expect(fitToDisplays(place, [laptop, screen])).toEqual(place);
   expect(fitToDisplays(place, [laptop])).toBeNull();
   expect(fitToDisplays({ ...place, x: 1400 }, [laptop])).toBeNull();
@@ -29,11 +29,11 @@ it('keeps a place on a present display and drops others', () => {
   expect(fitToDisplays(null, [laptop])).toBeNull();
 });
 
-it('starts maximized where the frame might not fit, and centred elsewhere', () => {
+it('a new window is maximized on a small display, and centred on a large one', () => {
   expect(initialWindowBounds(laptop)).toEqual({ ...laptop, isMaximized: true });
   expect(initialWindowBounds(screen)).toEqual({ x: 2000, y: 270, width: 1440, height: 900, isMaximized: false });
 });
 
-it('limits the window to the size of its display', () => {
+it('saved window bounds are limited to the size of their display', () => {
   expect(fitToDisplays({ ...place, x: 10, y: 30 }, [laptop])).toMatchObject({ width: 1440, height: 875 });
 });

@@ -10,7 +10,7 @@ import { createRpcHandler, serveRpcClient } from './rpc-client.ts';
 
 const MAX_ENTRIES = 200;
 
-it('stops reading a stream while the client reads nothing', async () => {
+it('the RPC server pauses a stream while its client does not read', async () => {
   let given = 0;
   const router = {
     watch: os.handler(async function* () {

@@ -3,7 +3,7 @@ import { freePorts } from '../../test/fixtures/free-ports.ts';
 import { SignInProvider, SSO_CLIENT } from '../../test/fixtures/serve/sign-in-provider.ts';
 import { SingleSignOn } from './single-sign-on.ts';
 
-it('tells the operator that the provider refuses the client secret', async () => {
+it('single sign-on logs a warning if the provider rejects the client secret', async () => {
   const origin = 'https://synod.test';
   const [port = 0] = await freePorts(1);
   const provider = new SignInProvider(port, `${origin}/`);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { etcdctlStatusCommand } from './client-call.ts';
 
-it('is a read-only command in one line, with quoted paths', () => {
+it('the suggested etcdctl status command is one line, with quoted paths', () => {
   const endpoints = ['10.0.0.1:2379', '10.0.0.2:2379'];
   expect(etcdctlStatusCommand({ endpoints, tls: null })).toBe(
     'ETCDCTL_API=3 etcdctl --endpoints 10.0.0.1:2379,10.0.0.2:2379 endpoint status -w table',

@@ -6,7 +6,7 @@ import { mainAdviceIn } from './post-mortem.ts';
 it.each([
   ['continues', 60_000, true],
   ['has ended', 20_000, false],
-])('the advice for a harmless leak that %s', (_, toUnixMs, isShown) => {
+])('advice for a harmless client leak is shown only while it lasts (the leak %s)', (_, toUnixMs, isShown) => {
   const explanation: IncidentExplanation = {
     clusterId: 'c-00000001',
     fromUnixMs: 0,
@@ -35,7 +35,7 @@ it.each([
   expect(mainAdviceIn(explanation).map(({ nextStep }) => nextStep)).toEqual(isShown ? ['Block leaky.'] : []);
 });
 
-it('gives the same advice for several hosts once, but keeps the command for each host', () => {
+it('the same advice for several hosts is merged, unless it has a command for each host', () => {
   const members = [1, 10, 2].map((at) => ({ nodeId: `n${at}`, name: `node-${at}`, hostName: `db${at}` }));
   const merged = (say: (member: (typeof members)[number]) => string) =>
     mergeAdvice(
@@ -49,7 +49,7 @@ it('gives the same advice for several hosts once, but keeps the command for each
 it.each([
   ['a node that is still down', { explains: false, remedies: [{ kind: 'startNode', node: 'node-2' }] }],
   ['a further cause', {}],
-])('advises on %s only if the main cause has no next step', (_, more) => {
+])('the main advice covers %s only if the main cause has no next step', (_, more) => {
   const other = { cause: 'nodeStopped', nodeIds: ['n-2'], explains: true, nextStep: 'Start node-2.', ...more };
   const stepsWith = (nextStep?: string) => {
     const causes = [{ cause: 'failover', nodeIds: ['n-1'], explains: true, nextStep }, other];

@@ -21,13 +21,13 @@ it.each([
   ['"version": 1', '"version": 2', 'not a key export'],
   ['"version": 1', '"version": 1, "keys": []', 'not a key export'],
   ['"version": 1', '"version": 1}\n{', 'not valid JSON at line 20006. Check'],
-])('refuses a file that has %s replaced (%#)', async (right, wrong, message) => {
+])('a key file with a corrupted %s is refused without showing a value (%#)', async (right, wrong, message) => {
   const validating = validateKeyFile(sourceOf(text.replace(right, wrong).replaceAll('\n', '\r\n')));
   await expect(validating).rejects.toThrow(message);
   await expect(validating).rejects.not.toThrow('secret');
 });
 
-it('reads only a little ahead, even if the file is one line', async () => {
+it('the key file reader reads only a little ahead, even if the file is one line', async () => {
   const source = sourceOf(text.replaceAll('\n', ''));
   let [readUpTo, count, maxAhead] = [0, 0, 0];
   const read = (offset: number, length: number) => {
@@ -42,7 +42,7 @@ it('reads only a little ahead, even if the file is one line', async () => {
   expect(maxAhead).toBeLessThan(0.2);
 });
 
-it('decodes the same text wherever the blocks end', async () => {
+it('chunked text decoding gives the same text wherever the chunks end', async () => {
   const sample = '\ufeff{"é": "日本語日本語😀\ufeff",\r\n"b": 1}\r\n';
   const utf32 = Buffer.from(Uint32Array.from(sample, (one) => one.codePointAt(0) ?? 0).buffer);
   const utf16 = () => Buffer.from(sample, 'utf16le');
@@ -55,7 +55,7 @@ it('decodes the same text wherever the blocks end', async () => {
 });
 
 const seed = 7;
-it(`accepts and refuses what JSON.parse does (seed ${seed})`, async () => {
+it(`the streaming JSON reader accepts and refuses the same texts as JSON.parse (seed ${seed})`, async () => {
   const random = new Random(seed);
   const sample = JSON.stringify({ a: [1, -2.5e30, true, null, {}, []], 'b"\\': { c: 'é\n\u0001' } }, null, 1);
   let valid = 0;
@@ -99,7 +99,7 @@ it.each([
     /a appears twice in the file/,
   ],
   [fileOf([{ key: 'a', value: '\ud800' }]), /unpaired Unicode surrogate/],
-])('refuses a bad file %#', async (file, reason) => {
+])('an invalid key file is refused with the reason (%#)', async (file, reason) => {
   await expect(validateKeyFile(sourceOf(file))).rejects.toThrow(reason);
 });
 
@@ -111,7 +111,7 @@ async function blocksOf(content: string) {
 
 const pairsOf = async (content: string) => (await blocksOf(content)).flat();
 
-it('decodes many entries at once, also if their values look like the end of an entry', async () => {
+it('the key file reader decodes entries in batches, even if values look like the end of an entry', async () => {
   const values = ['[{"a":1},{"b":"é"}]', '},{', ''];
   const entries = keys.map(({ key }, at) => ({ key, value: values[at % values.length] ?? '' }));
   const fileOf = (some: typeof entries) => JSON.stringify({ format: 'synod-keys', version: 1, keys: some });
@@ -122,7 +122,7 @@ it('decodes many entries at once, also if their values look like the end of an e
   expect((await blocksOf(fileOf(ordinary))).length).toBeLessThan(10);
 });
 
-it('reads the output of etcdctl, with binary keys, empty values and leases', async () => {
+it("the key file reader accepts etcdctl's JSON, with binary keys, empty values and leases", async () => {
   const output =
     '{"header":{"cluster_id":14841639068965178418,"revision":4},"kvs":[{"key":"YVz/","create_revision":2,"value":"AAEC"},{"key":"Yg==","lease":7587862072907194628}],"count":2}\n';
   expect(await pairsOf(output)).toEqual([
@@ -132,7 +132,7 @@ it('reads the output of etcdctl, with binary keys, empty values and leases', asy
   expect(await pairsOf('{"header":{"revision":4}}')).toEqual([]);
 });
 
-it("reads Consul's export, whose keys have no escapes", async () => {
+it("the key file reader accepts Consul's export, and takes backslashes in its keys literally", async () => {
   const entries = [
     { key: 'café/', flags: 0, value: '' },
     { key: String.raw`a\n`, flags: 42, value: 'MTAw', namespace: 'default' },
@@ -156,7 +156,7 @@ it.each([
   ['[{"key":"a","flags":0,"value":""},\n{"key":"b","value":"true"}]', /Entry 2, on line 2, .*"consul kv export"/],
   ['[{"key":"a","flags":0,"value":""}', 'may be truncated'],
   ['{"format":"synod-keys","version":1,"keys":[{"key":"a","value":100}]}', /Entry 1 .*put it in double quotes/],
-])('names what is wrong in file %#', async (content, message) => {
+])('an incomplete or malformed key export is refused with the reason (%#)', async (content, message) => {
   await expect(validateKeyFile(sourceOf(content))).rejects.toThrow(message);
 });
 
@@ -164,16 +164,16 @@ it.each([
   ['{"header":{},"kvs":[{"key":"YQ==","value":"MQ=="}],"count":1}', []],
   ['{"header":{},"kvs":[{"key":"YQ==","value":"MQ=="}],"count":3}', [expect.stringContaining('1 of 3 keys')]],
   ['{"header":{},"kvs":[{"key":"YQ=="},{"key":"Yg=="}],"count":2}', [expect.stringContaining('--keys-only')]],
-])('reads %s, and warns if it may not be what was meant', async (content, warnings) => {
+])('the etcdctl export %s gets a warning only if it lacks keys or values', async (content, warnings) => {
   expect(await validateKeyFile(sourceOf(content))).toMatchObject({ warnings });
 });
 
-it('refuses a large file that was cut off without reading it', async () => {
+it('a large truncated key file is refused without being read in full', async () => {
   const read = async () => Buffer.from('{"key":"YQ');
   await expect(validateKeyFile({ size: 200e6, read })).rejects.toThrow('does not end like JSON');
 });
 
-it("reads only the keys of etcdctl's file that changed after a revision, and refuses that for other files", async () => {
+it("an etcdctl export can be filtered to keys changed after a revision, but Synod's export cannot", async () => {
   const kvs = [4, 5, 6].map((revision) => ({ key: btoa(`k${revision}`), value: '', mod_revision: revision }));
   const source = { ...sourceOf(JSON.stringify({ header: {}, kvs, count: 3 })), changedAfter: 5 };
   const read: string[] = [];

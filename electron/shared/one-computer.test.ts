@@ -14,7 +14,7 @@ const reported = (hosts: readonly HostView[], subjects: Readonly<Record<string, 
   ]);
 };
 
-it('shows a problem of one computer once, with all its hosts', () => {
+it('a health problem of hosts that share one computer is shown once, with all those hosts', () => {
   const lab = ['host-1', 'host-2', 'host-3'].map((name) => host(name, { origin: 'lab' }));
   expect(reported(lab, { 'host-1': ['CPU'], 'host-2': ['CPU', 'syncs of node-2'], 'host-3': ['CPU'] })).toEqual([
     ['CPU', 'host-2,host-3', null],
@@ -23,7 +23,7 @@ it('shows a problem of one computer once, with all its hosts', () => {
   ]);
 });
 
-it('treats copies of one disk image as different computers', () => {
+it('hosts with the same machine ID but different host names count as different computers', () => {
   const facts = (hostname: string) => ({ machineId: 'm', hostname }) as HostView['facts'];
   const hosts = [
     host('a', { facts: facts('db1') }),

@@ -8,12 +8,12 @@ const text = (links: { from: number; to: number }[]) =>
     .sort()
     .join(' ');
 
-describe('partitions', () => {
-  it('isolates one in both directions', () => {
+describe('a network partition', () => {
+  it('that isolates a member cuts its links in both directions', () => {
     expect(text(isolateMember(2, [1, 2, 3]))).toBe('1>2 2>1 2>3 3>2');
   });
 
-  it('is named around its targets, or else around the leader', () => {
+  it('of a named shape is built around its targets, or else around the leader', () => {
     const layout = { members: [1, 2, 3], leader: 3 };
     expect(namedPartition('isolate', layout)).toEqual(isolateMember(3, [1, 2, 3]));
     expect(namedPartition('mute', { ...layout, targets: [1, 2] })).toEqual([
@@ -24,7 +24,7 @@ describe('partitions', () => {
     expect(namedPartition('ring', layout)).toBe('3 nodes are too few for this');
   });
 
-  it('leaves each member of the ring its two neighbours', () => {
+  it('in a ring of five leaves each member only its two neighbours', () => {
     const cut = majoritiesRingPartition(five);
     expect(cut).toHaveLength(10);
     expect(text(cut.filter(({ from }) => from === 1))).toBe('1>3 1>4');

@@ -17,7 +17,7 @@ it.each([
   ['2025-12-31T23:00:00Z', ['2026', '2026-01', '2026-01-01', '2026/1/1', 'Jan 2026', '1 Jan', '2026-01-01 00:00']],
   ['2024-02-28T23:00:00Z', ['29 Feb', '29.02.2024', '2/29/2024', 'February 29th, 2024', '2024-02-28T24:00']],
   ['1970-01-01T00:00:00Z', ['0', '1900-01-01', '99999999999d']],
-])('reads %s', (time, texts) => {
+])('every spelling of the time %s parses to that instant', (time, texts) => {
   expect(texts.map((text) => read(text))).toEqual(texts.map(() => Date.parse(time)));
 });
 
@@ -33,7 +33,7 @@ it.each([
   'Wed Jun 10 01:00:00 PM EDT 2026',
   'Wed Jun 10 13:00:00 2026 -0700',
   'Wed Jun 10 2026 13:00:00 GMT+0545 (Nepal Time)',
-])('reads %s as Date.parse does', (text) => expect(read(text)).toBe(Date.parse(text)));
+])('the time %s parses as it does with Date.parse', (text) => expect(read(text)).toBe(Date.parse(text)));
 
 it.each([
   ['malformed', 'is not a time', ['', 'noon', '5', '1402', '+5m', 'node 2026', '2026-06-10 14', 'yesterday 3 Jun']],
@@ -63,17 +63,17 @@ it.each([
   ['impossible', 'time of day does not exist', ['25:00', '24:01', '14:60', '14:00:60', '13:00 pm']],
   ['impossible', 'no time zone', ['2026-06-10T14:00-14:00', '2026-06-10T04:00-04:05']],
   ['impossible', 'day of the week', ['Mon 2026-06-10 13:00']],
-])('refuses as %s: %s', (kind, cause, texts) => {
+])('an invalid time is refused as %s, with the message "%s"', (kind, cause, texts) => {
   expect(texts.map((text) => read(text))).toEqual(texts.map(() => ({ kind, message: expect.stringContaining(cause) })));
 });
 
 describe('a time of day around a change of daylight saving', () => {
-  it('is yesterday by the calendar, not 24 hours ago', () => {
+  it('counts yesterday by the calendar, not as 24 hours ago', () => {
     expect(read('14:00', '2026-03-29T10:00Z')).toBe(Date.parse('2026-03-28T13:00Z'));
     expect(read('yesterday 23:30', '2026-03-29T22:15Z')).toBe(Date.parse('2026-03-29T21:30Z'));
   });
 
-  it('is doubtful only once the change has come', () => {
+  it('is refused as impossible or ambiguous only after the clocks have changed', () => {
     expect(read('02:30', '2026-03-29T00:00Z')).toBe(Date.parse('2026-03-28T01:30Z'));
     expect(read('02:30', '2026-03-29T05:00Z')).toMatchObject({ kind: 'impossible' });
     expect(read('02:30', '2026-10-25T01:10Z')).toBe(Date.parse('2026-10-25T00:30Z'));
@@ -90,12 +90,12 @@ it.each([
   ['14:00', '14:30', NOW],
   ['3d', '14:30', '2026-06-19T12:30Z'],
   ['14:00', '13:30', '2026-06-20T11:30Z'],
-])('from %s, the end %s is %s', (from, to, end) => {
+])('a period that starts at %s resolves the end %s to %s', (from, to, end) => {
   expect(parsePeriodEnd(from, to, inBerlin(NOW))).toBe(Date.parse(end));
 });
 
 const seed = 4;
-it(`reads the same moment however it is spelt, by Synod or by others (seed ${seed})`, () => {
+it(`random times parse to the same instant in Synod's formats and in common others (seed ${seed})`, () => {
   const random = new Random(seed);
   const zones = [
     'UTC',
@@ -159,17 +159,17 @@ it(`reads the same moment however it is spelt, by Synod or by others (seed ${see
 });
 
 it.for(['now-1M', '-2M', '2 M ago', '09:00 -09:30', 'yesterday 09:00:00-10:00', 'Monday 22:00-10:00'])(
-  'refuses %s, which has two meanings',
+  'the time %s is refused as ambiguous',
   (text) => expect(read(text)).toMatchObject({ kind: 'ambiguous' }),
 );
 
-it('reads an end without a zone in the zone of the start', () => {
+it("a period's end without a time zone takes the zone of its start", () => {
   expect(parsePeriodEnd('2026-06-09 14:00 UTC', '14:05', inBerlin(NOW))).toBe(Date.parse('2026-06-09T14:05Z'));
   expect(parsePeriodEnd('2026-06-09 14:00 (Asia/Tokyo)', '14:05', inBerlin(NOW))).toBe(Date.parse('2026-06-09T05:05Z'));
   expect(parsePeriodEnd('04:02 UTC', '04:10', inBerlin(NOW))).toBe(Date.parse('2026-06-20T04:10Z'));
 });
 
-it('reads an hour without minutes', () => expect(read('yesterday 2pm')).toBe(read('yesterday 14:00')));
+it('a time may omit its minutes, as in 2pm', () => expect(read('yesterday 2pm')).toBe(read('yesterday 14:00')));
 
 it.each([
   ['Europe/Berlin', ['12:00 (UTC)', '12:00:00 (UTC).', '12:00 [utc]', '20:00 (UTC+8)', '20:00 (+08:00)', '21:00 JST']],
@@ -182,7 +182,7 @@ it.each([
   ['Europe/London', ['13:00 BST']],
   ['Europe/Dublin', ['13:00 IST']],
   ['Asia/Kolkata', ['17:30 IST']],
-])('in %s, reads %s as noon UTC', (timeZone, texts) => {
+])('in the time zone %s, the times %s parse as noon UTC', (timeZone, texts) => {
   const times = texts.map((text) => parseTimeInput(`2026-06-10 ${text}`, { nowUnixMs: Date.parse(NOW), timeZone }));
   expect(times).toEqual(texts.map(() => Date.parse('2026-06-10T12:00Z')));
 });

@@ -40,7 +40,7 @@ it.each([
     steps,
     limitMs: FOUR_ELECTION_TIMEOUTS_MS,
   })),
-])('writes wait less than $limitMs ms in $name', ({ nodes, steps, limitMs }) => {
+])('simulated writes stall for less than $limitMs ms during $name', ({ nodes, steps, limitMs }) => {
   const text = `name: mine\nsteps: [${steps.map((step) => `{${step}}`).join(', ')}]\nexpect: {write gap: ${limitMs} ms}`;
   for (const seed of SEEDS) {
     const { verdict, summary } = simulateDrill({ text, seed, model: defaultClusterModel(nodes) });

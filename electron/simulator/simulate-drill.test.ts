@@ -12,7 +12,7 @@ function simulate(steps: readonly string[], { rest = '', seed = 1, model = {} } 
   return simulateDrill({ text, seed, model: { ...defaultClusterModel(3), ...model } });
 }
 
-it.each(builtInDrills.map((text) => [parseDrill(text, 'shipped').name, text]))('predicts %s', (name, text) => {
+it.each(builtInDrills.map((text) => [parseDrill(text, 'shipped').name, text]))('predicts built-in %s', (name, text) => {
   const { verdict, summary, limits } = simulateDrill({ text, seed: 1, model: defaultClusterModel(5) });
   const isWhole = name !== 'paused-lock-holder';
   expect(verdict, summary).toBe(isWhole ? 'pass' : 'unknown');
@@ -23,7 +23,7 @@ it.each([
   { electionTimeoutMs: 300, heartbeatMs: 50, roundTripMs: 1 },
   { electionTimeoutMs: 1000, heartbeatMs: 100, roundTripMs: 80 },
   { electionTimeoutMs: 3000, heartbeatMs: 300, roundTripMs: 1 },
-])('leader-alone passes at %j, and fails if nodes wait five times as long', (pace) => {
+])('the simulated drill leader-alone passes at %j, and fails with five times the election timeout', (pace) => {
   const [text] = builtInDrills;
   const model = { ...defaultClusterModel(3), ...pace };
   const slow = { ...model, electionTimeoutMs: 5 * pace.electionTimeoutMs };
@@ -33,25 +33,25 @@ it.each([
   expect(judged.at(-1)).toMatchObject({ name: 'write gap', holds: false });
 });
 
-it("does not take the writers' timeout for the write gap when one leader after another fails", () => {
+it("a simulated drill's write gap excludes the writers' timeout when successive leaders fail", () => {
   const steps = ['repeat: 5, steps: [{isolate: leader, for: 2 s}, {until: healthy}, {wait: 500 ms}]'];
   expect(simulate(steps, { rest: 'expect: {write gap: 2 failovers}' }).summary).toMatch(/^Passed/);
 });
 
 it.each(['all, delay: 200 ms', 'follower, delay: 400 ms'])(
-  'elects a leader although the promises take longer than the election timeout (slow disk: %s)',
+  'simulated nodes elect a leader although promises outlast the election timeout (slow disk: %s)',
   (disks) => {
     const steps = [`slow disk: ${disks}, for: 20 s`, 'wait: 1 s', 'isolate: leader, for: 15 s', 'wait: 10 s'];
     expect(simulate(steps).figures.writeGapMs).toBeLessThan(6000);
   },
 );
 
-it('counts a stall of 10 s in 27 as a third of the calls, without a load', () => {
+it('a simulated drill without a load counts a 10 s stall in 27 s as about a third of calls failing', () => {
   const steps = ['wait: 5 s', 'stalled disk: all, for: 10 s', 'wait: 22 s'];
   expect(simulate(steps, { rest: 'expect: {errors: 10 %}' }).summary).toMatch(/^Failed: failed requests 3\d\b/);
 });
 
-it('counts the writes that a slow link delivers after their clients have moved on, and passes all the same', () => {
+it('a simulated drill counts writes that a slow link delivers after their timeout, and still passes', () => {
   const slow = simulate(['repeat: 8, steps: [{slow links: follower, delay: 3 s, for: 1 s}, {wait: 4 s}]']);
   expect(slow.figures.lateWrites).toBeGreaterThan(0);
   expect(slow.verdict).toBe('pass');
@@ -60,7 +60,7 @@ it('counts the writes that a slow link delivers after their clients have moved o
   expect(figures.lateWrites).toBe(0);
 });
 
-it('gives the same prediction for the same seed', () => {
+it('a simulated drill gives the same prediction for the same seed', () => {
   const run = (seed: number) => simulate(['kill: any, for: 1 to 2 s', 'until: healthy'], { seed });
   expect(run(7)).toEqual(run(7));
   expect(run(7).faults).not.toEqual(run(8).faults);
@@ -77,7 +77,7 @@ it.each([
   'power cut: all',
   'cut clients: all',
   'reset clients: all',
-])('"%s" stops writes until it ends', (fault) => {
+])('the simulated fault "%s" stops writes until it ends', (fault) => {
   const { verdict, figures } = simulate([`${fault}, for: 3 s`, 'until: healthy']);
   expect(verdict).toBe('pass');
   expect(figures.writeGapMs).toBeGreaterThan(2800);
@@ -85,7 +85,7 @@ it.each([
 });
 
 it.each(['slow links: all, delay: 40 ms', 'slow disk: all, delay: 100 ms', 'starved cpu: all, cpu: 10 %'])(
-  '"%s" slows calls down',
+  'the simulated fault "%s" raises the p99 latency',
   (fault) => {
     const rest = 'expect: {p99 latency: 50 ms}';
     expect(simulate(['wait: 2 s'], { rest }).verdict).toBe('pass');
@@ -93,21 +93,21 @@ it.each(['slow links: all, delay: 40 ms', 'slow disk: all, delay: 100 ms', 'star
   },
 );
 
-it('counts calls that were given up as slow', () => {
+it('a simulated drill includes abandoned calls in the p99 latency', () => {
   const rest = 'expect: {p99 latency: 1 s}';
   expect(
     simulate(['wait: 2 s', 'stalled disk: all, for: 4 s', 'wait: 4 s', 'power cut: all, for: 1 s'], { rest }).summary,
   ).toMatch(/^Failed: p99 latency/);
 });
 
-it("follows the cluster's election timeout", () => {
+it('the simulated write gap after a leader pause grows with the election timeout', () => {
   const gapMs = (electionTimeoutMs: number) =>
     simulate(['pause: leader, for: 20 s', 'until: writes'], { model: { electionTimeoutMs } }).figures.writeGapMs;
   expect(gapMs(300)).toBeLessThan(1000);
   expect(gapMs(3000)).toBeGreaterThan(2900);
 });
 
-it('changes members', () => {
+it('a simulated drill adds, removes and replaces members', () => {
   const { steps } = simulate(['add: spare', 'remove: leader', 'replace: node-4']);
   expect(steps.at(-1)?.outcome).toBe('the members are node-2, node-3, node-5');
 });
@@ -118,25 +118,25 @@ it.each([
   ['abort: {leader changes: 0}', 'leader changes exceeded 0'],
   ['abort: {write gap: 2 s}', 'nothing was written for 2 s'],
   ['budget: 3 s', 'the steps took longer than the budget of 3 s'],
-])('%s', (rest, why) => {
+])('a simulated drill with "%s" aborts with the reason only if that limit is exceeded', (rest, why) => {
   const steps = ['kill: leader, for: 60 s', 'until: writes', 'kill: all, for: 60 s', 'until: writes'];
   expect(simulate(steps, { rest }).summary).toBe(`Aborted: ${why}.`);
   expect(simulate(['wait: 2 s'], { rest }).verdict).toBe('pass');
 });
 
-it('lets the fault of the last step last', () => {
+it('a simulated drill runs until the fault of its last step has ended', () => {
   const rest = 'expect: {write gap: 5 s}';
   expect(simulate(['stalled disk: all, for: 10 s'], { rest }).summary).toMatch(/^Failed: write downtime/);
 });
 
-it('names the nodes that are down from the start', () => {
+it('a simulated drill names the nodes that are down from the start', () => {
   const voters = defaultClusterModel(3).voters.map((voter, at) => ({ ...voter, isDown: at === 2 }));
   expect(simulate(['wait: 1 s'], { model: { voters } }).limits[0]).toMatch(
     /^These nodes are down in the cluster.*: node-3\.$/,
   );
 });
 
-it('takes labels as targets, also those of a node that the drill adds', () => {
+it('a simulated drill accepts labels as targets, also those of a node that it adds', () => {
   const voters = defaultClusterModel(3).voters.map((voter, at) =>
     Object.assign(voter, { labels: { rack: `r${at + 1}` } }),
   );

@@ -23,7 +23,7 @@ async function ask(steps: string, variants?: WhatIfVariant[], { rest = '', model
   };
 }
 
-it('finds that only more nodes help against the loss of two', async () => {
+it('a what-if comparison finds that only five nodes keep writing after the loss of two', async () => {
   const { answers, stops } = await ask('failover: node-2; stop: "node-2, node-3", for: 2 s');
   expect(stops).toEqual({
     unchanged: 'yes',
@@ -36,7 +36,7 @@ it('finds that only more nodes help against the loss of two', async () => {
   expect([null, 2500, 9000].map((stoppedMs) => simulationWarnings({ stoppedMs }, answers).length)).toEqual([0, 0, 1]);
 });
 
-it("puts the chosen leader in the place of the drill's own", async () => {
+it("a what-if variant's leader replaces the leader that the drill chooses", async () => {
   const slow = { electionTimeoutMs: 2000 };
   const { answers, stops } = await ask('failover: node-2; isolate: node-2, for: 4 s', [
     slow,
@@ -46,14 +46,14 @@ it("puts the chosen leader in the place of the drill's own", async () => {
   expect(answers.map(({ figures }) => figures?.leaderChanges)).toEqual([1, 1, 0]);
 });
 
-it('begins with all nodes up, and a smaller cluster keeps those that the drill names', async () => {
+it("a what-if run starts with all nodes up, and a smaller variant keeps the drill's named nodes", async () => {
   const model = defaultClusterModel(5);
   for (const voter of model.voters.slice(2)) voter.isDown = true;
   const { stops } = await ask('kill: "node-4, node-5", for: 2 s', [{ nodes: 3 }], { model });
   expect(Object.values(stops)).toEqual(['no', 'yes']);
 });
 
-it('says why a variant has no answer', async () => {
+it('a what-if variant that cannot run reports the reason', async () => {
   const { stops } = await ask('isolate: node-2, for: 1 s', [
     { leader: 'node-9' },
     { electionTimeoutMs: 100 },
@@ -62,14 +62,14 @@ it('says why a variant has no answer', async () => {
   expect(Object.values(stops).join('\n')).toMatch(/^no\n.*no voter node-9.*\n.*three heartbeats.*\nNot injected/);
 });
 
-it('does not take an aborted run for a harmless one', async () => {
+it('an aborted what-if run reports its result as unknown, not as harmless', async () => {
   const { answers } = await ask('kill: all, for: 5 s', [], { rest: 'abort: {nodes down: 1}' });
   expect(answers.flatMap((one) => Object.values(whatIfResultColumns).map((cellOf) => cellOf(one))).join()).toMatch(
     /^unchanged,unknown,at least/,
   );
 });
 
-it('knows what the loss of large packets does only if the load sends some', async () => {
+it('a what-if run that drops large packets has an unknown result unless the load sends some', async () => {
   const stopsWith = async (size: string) =>
     (
       await ask('drop large packets: all, size: 1000 B, for: 2 s', [], {
@@ -79,11 +79,11 @@ it('knows what the loss of large packets does only if the load sends some', asyn
   expect([await stopsWith('2 KiB'), await stopsWith('100 B')]).toEqual(['yes', 'unknown']);
 });
 
-it('does not take the rare calls of a long drill for a stop', async () => {
+it('a what-if run does not report the sparse calls of a long drill as a write outage', async () => {
   expect((await ask('wait: 20 s', [], { rest: 'budget: 1 h' })).stops).toEqual({ unchanged: 'no' });
 });
 
-it('reads changes as people type them', () => {
+it('what-if variants parse from typed text, and invalid values are refused', () => {
   expect([parseVariantChange('election-timeout', '1.5s'), parseVariantChange('leader', ' Node-2')]).toEqual([
     { electionTimeoutMs: 1500 },
     { leader: 'node-2' },

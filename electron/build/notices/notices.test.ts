@@ -22,7 +22,7 @@ function noticesWith(files: Readonly<Record<string, string>>) {
   return packageLicenceNotices(bundled, root);
 }
 
-it("gives a package's licence and NOTICE, and the terms of bundled code that it has from others", () => {
+it("the licence notices include a package's licence, its NOTICE and the terms of vendored code", () => {
   const notices = noticesWith({
     'a/package.json': manifest('a'),
     'a/LICENSE.md': 'its\r\nlicence\r\n',
@@ -38,7 +38,7 @@ it("gives a package's licence and NOTICE, and the terms of bundled code that it 
   expect(notices).toEqual([{ name: 'a', version: '1', licence: 'MIT', text }]);
 });
 
-it('lists each version of a package once, in order', () => {
+it('the licence notices list each version of a package once, in order', () => {
   const copy = (folder: string, version: string) => ({
     [`${folder}/package.json`]: manifest('a', { version, license: 'ISC' }),
     [`${folder}/LICENSE`]: `terms ${version}`,
@@ -53,12 +53,12 @@ it.each([
   ['its licence "(MIT AND GPL-3.0-only)" is unknown', { license: '(MIT AND GPL-3.0-only)' }, 'LICENSE'],
   ['it has no licence file', { license: 'MIT' }, 'NOTICE'],
   ['it belongs to no package', { version: null }, 'LICENSE'],
-])('fails the build with: %s', (message, fields, file) => {
+])('a bundled package with unclear licensing fails the build with: %s', (message, fields, file) => {
   const files = { 'a/package.json': manifest('a', fields), [`a/${file}`]: 'terms', 'a/used.js': '' };
   expect(() => noticesWith(files)).toThrow(message);
 });
 
-it.runIf(currentPlatformArch.startsWith('linux'))("has the licence of the hosts' runtime as it is published", () => {
+it.runIf(currentPlatformArch.startsWith('linux'))('the bundled Node.js licence matches the published one', () => {
   const runtime = dirname(packageJsonPathOf(`node-${currentPlatformArch}`, import.meta.dirname));
   expect(readLicenceText(NODEJS_LICENCE_PATH)).toBe(readLicenceText(join(runtime, 'LICENSE')));
 });

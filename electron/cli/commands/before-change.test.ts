@@ -82,7 +82,7 @@ it.for([
   expect(screen).toContain(question);
 });
 
-it('a refused recovery gets no further advice, because its refusal has some', async () => {
+it('a refused `cluster recover` adds no next step to the advice in its refusal', async () => {
   const refused = { ...previews.clusterRecover, refusals: ['There is nothing to recover.'] };
   vi.spyOn(client.changes, 'preview').mockReturnValueOnce(refused);
   await expect(give('cluster recover orders --yes')).rejects.toMatchObject({
@@ -90,7 +90,7 @@ it('a refused recovery gets no further advice, because its refusal has some', as
   });
 });
 
-it('offers the final checks if an interrupted apply has already changed every host', async () => {
+it('`cluster apply` offers the final checks if an interrupted apply has changed every host', async () => {
   vi.spyOn(client.changes, 'preview').mockReturnValueOnce({ ...plan, changes: 0, hosts: [] });
   vi.spyOn(client.fleet, 'get').mockReturnValue({ clusters: [{ ...cluster, lifecycle: 'incomplete' }], hosts: [] });
   await give('cluster apply orders').finally(() => vi.restoreAllMocks());
@@ -104,24 +104,24 @@ it.for([
   'backup configure orders --backup-every 1h --encrypt-to off --apply',
   'backup configure orders --encrypt-to off --apply',
   'cluster configure orders --proxy off --apply',
-])('refuses to make a change that it would not show: %s', async (line) => {
+])('--apply is refused with a setting that takes effect without a preview: %s', async (line) => {
   await expect(give(line)).rejects.toThrow(/take effect immediately.*--apply/);
 });
 
 it.for([
   ['recover', 'Lost: 2 writes'],
   ['undo-restore', 'Leases end.'],
-])('%s --confirm shows the loss before it starts', async ([command, loss]) => {
+])('`cluster %s --confirm` shows what will be lost before it starts', async ([command, loss]) => {
   await give(`cluster ${command} orders --confirm orders`);
   expect(screen).toEqual([loss, 'started', 'Done.']);
 });
 
-it('begins the preview of a recovery with the loss', async () => {
+it('the preview of `cluster recover` begins with the writes that will be lost', async () => {
   await give('cluster recover orders');
   expect(screen[0]).toBe('Lost: 2 writes');
 });
 
-it("without a quorum, gives the next step instead of each node's error", async () => {
+it("a call that no node answers prints one summary and a next step, not each node's error", async () => {
   const refuse = () => Promise.reject(new EtcdCallError('notSent', 'ECONNREFUSED'));
   vi.spyOn(EtcdClient, 'openChannel').mockReturnValue({ unary: refuse, stream: vi.fn(), close: () => {} });
   const nodes = { cluster: 'orders', routes: [{ member: { name: 'node-1' } } as MemberRoute] };
@@ -132,7 +132,7 @@ it("without a quorum, gives the next step instead of each node's error", async (
   expect(failure.message).toContain('node-1: ECONNREFUSED');
 });
 
-it('after a replacement, keeps only the notes that still apply', async () => {
+it('after `cluster replace-node`, only the notes that still apply are printed', async () => {
   await give('cluster replace-node orders node-1 db4 --yes');
   expect(screen).toEqual(['started', 'Done.', 'note: There is no systemd.']);
 });

@@ -30,18 +30,18 @@ async function addBesideAnother(answer: () => Promise<unknown>) {
   return { removed, givenPassword };
 }
 
-it('removes only its own host when it fails', async () => {
+it('a failed cluster file apply removes its new host, but not one that another command added', async () => {
   const fail = () => Promise.reject(new Error('unreachable'));
   expect(await addBesideAnother(fail)).toEqual({ removed: ['ours'], givenPassword: [] });
 });
 
-it('gives the sudo password only to its own host', async () => {
+it('a cluster file apply gives the sudo password only to the host that it added', async () => {
   const succeed = () => Promise.resolve({ waiting: [] });
   expect(await addBesideAnother(succeed)).toEqual({ removed: [], givenPassword: ['ours'] });
 });
 
 it.for(['outage', 'lockout', 'loss', 'downgrade'] as const)(
-  'has the option that a plan advises for the risk %s',
+  '`cluster apply` has the option that a plan suggests for accepting the risk %s',
   (kind) => {
     expect(Object.keys(clusterApplyOptions)).toContain(flagsAccepting([{ kind, text: '' }])[0]);
   },

@@ -72,12 +72,12 @@ function valueNow(): string {
   return Buffer.from(keys.versions.value(keys.latest(Buffer.from('limits')))).toString();
 }
 
-it('says that a search for deleted keys ends at the last compaction', async () => {
+it('`kv find --deleted` says that its search ends at the last compaction', async () => {
   expect(await failureOf('kv find --deleted')).toBeNull();
   expect(vi.mocked(print).mock.calls.flat(2)).toContain('No matching key was deleted since the last compaction.');
 });
 
-it('after a restore whose answer was lost, advises a command that cannot revert the restore', async () => {
+it('if the response to `kv restore` is lost, the suggested retry cannot revert the restore', async () => {
   beforeAnswer = (call) => {
     if (call !== 'restore') return;
     joined.isOver = true;
@@ -95,19 +95,19 @@ it.each([
   ['lease show 7', true],
   ['kv restore limits --yes', false],
   ['lease revoke 7 --yes', false],
-])('without a majority, %s offers to read from one node only if it can', async (command, isOffered) => {
+])('without a majority, `%s` suggests --as-known-by only if it is a read', async (command, isOffered) => {
   node.failure = new NodeUnavailableError('noLeader', false);
   const failure = await failureOf(command);
   expect([failure?.kind, failure?.nextStep.includes('--as-known-by')]).toEqual(['noAnswer', isOffered]);
 });
 
-it('leaves nothing of an export that is stopped', async () => {
+it('an interrupted `kv export` leaves no file behind', async () => {
   beforeAnswer = () => joined.pressCtrlC();
   expect(await failureOf(`kv export --out ${join(folder, 'keys.json')}`)).toMatchObject({ kind: 'interrupted' });
   expect(readdirSync(folder)).toEqual([]);
 });
 
-it.each(['694d875696c18a0b', '0x694D875696C18A0B', '7587869753155357195'])('finds the lease %s', async (id) => {
+it.each(['694d875696c18a0b', '0x694D875696C18A0B', '7587869753155357195'])('`lease show` accepts %s', async (id) => {
   await node.propose({ kind: 'leaseGrant', request: { ID: 7587869753155357195n, TTL: 30n } });
   expect(await failureOf(`lease show ${id}`)).toBeNull();
 });
@@ -136,14 +136,14 @@ async function recordMistake(): Promise<void> {
   node.nowUnixMs = Date.now;
 }
 
-it('reads keys as they were at a given time', async () => {
+it('--at reads a key as it was at that time, and fails for a time before the history', async () => {
   await recordMistake();
   await failureOf('kv get limits --at 2m --json');
   expect(vi.mocked(printJson).mock.lastCall).toMatchObject([{ found: { value: btoa('fine') } }]);
   expect(await failureOf('kv list --at 1h')).toMatchObject({ kind: 'noSuchRevision' });
 });
 
-it('only shows an undo without --yes, and advises a command that keeps what is written afterwards', async () => {
+it('`kv undo` without --yes only previews, and suggests a command that keeps later writes', async () => {
   await recordMistake();
   const advised = await advisedBy('kv undo lim --to 2m');
   expect([advised, valueNow()]).toEqual([expect.stringMatching(/--to 20\S+Z --seen 5 --yes$/), 'worse']);
@@ -152,7 +152,7 @@ it('only shows an undo without --yes, and advises a command that keeps what is w
   expect(valueNow()).toBe('later');
 });
 
-it('ignores --yes if a relative time reaches back before an earlier undo', async () => {
+it('`kv undo` ignores --yes if its relative time reaches back before an earlier undo', async () => {
   await recordMistake();
   expect([await failureOf('kv undo lim --to 2m --yes'), valueNow()]).toEqual([null, 'fine']);
   vi.spyOn(deps.audit, 'during').mockReturnValue([{ kind: 'keysUndo', title: 'Undo' } as AuditEntry]);
@@ -162,7 +162,7 @@ it('ignores --yes if a relative time reaches back before an earlier undo', async
   ]);
 });
 
-it('says how to continue or revert an interrupted undo', async () => {
+it('an interrupted `kv undo` prints working commands to continue it and to revert it', async () => {
   beforeAnswer = (call) => call === 'undo' && joined.pressCtrlC();
   const stopped = await failureOf('kv undo --revision 3 --yes');
   expect([stopped?.kind, valueNow()]).toEqual(['interrupted', 'good']);
@@ -173,7 +173,7 @@ it('says how to continue or revert an interrupted undo', async () => {
   expect([await failureOf(`${back} --yes`), valueNow()]).toEqual([null, 'bad']);
 });
 
-it('fails an undo if every key was written again later', async () => {
+it('`kv undo` is refused if every key was written again later', async () => {
   expect([(await failureOf('kv undo --revision 2 --yes'))?.kind, valueNow()]).toEqual(['refused', 'bad']);
 });
 

@@ -12,7 +12,7 @@ import { checkFaultRequest, faultTable, faultCommandName } from './fault.ts';
 const linkOptions = { partition: 'mute', isolate: 'node-1', cut: 'node-1|node-2', link: ['node-1->node-2'] };
 const options = { ...linkOptions, ...Object.fromEntries(Object.keys(faultSettings).map((name) => [name, 0])) };
 
-it.each(faultKinds)('refuses each option that %s would not use', (kind) => {
+it.each(faultKinds)('injecting the fault %s refuses each option that does not apply to it', (kind) => {
   const { on, settings } = faultDescriptionOf(kind);
   const used = new Set([...settings, ...(on === 'links' ? Object.keys(linkOptions) : [])]);
   const order = { kind, ttl: 1000, targets: on === 'cluster' ? undefined : 'any' };
@@ -26,7 +26,7 @@ it.each(faultKinds)('refuses each option that %s would not use', (kind) => {
     );
 });
 
-it('shows the end time of a healed fault, and the deadline of an active fault', () => {
+it('the fault table shows the end time of a healed fault, and the deadline of an active fault', () => {
   const fault = { faultId: 'f-1', title: 'node-1 (kill)', injectedAtUnixMs: 0, healsAtUnixMs: 60_000 } as FaultView;
   const lines = renderLines(
     faultTable([

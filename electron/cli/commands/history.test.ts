@@ -13,7 +13,7 @@ const catalogue = {
   ],
 };
 
-it('asks each subject for the metrics that it has', () => {
+it('a history query asks each host or node only for the metrics that it has', () => {
   expect(seriesKeysOf(catalogue, ['db1'], null).keys).toEqual(['h-1/cpuRatio', 'h-1/stealRatio']);
   expect(seriesKeysOf(catalogue, ['db1', 'n-1'], ['cpuRatio', 'fsyncP99Ms']).keys).toEqual([
     'h-1/cpuRatio',
@@ -21,7 +21,7 @@ it('asks each subject for the metrics that it has', () => {
   ]);
 });
 
-it('refuses a misspelt metric or subject, and lists the known names', () => {
+it('a history query refuses a misspelt metric or subject, and lists the known names', () => {
   expect(() => seriesKeysOf(catalogue, ['db1'], ['cpuRatio', 'steal'])).toThrow(
     'no metric "steal" for db1. Available metrics: cpuRatio, stealRatio.',
   );
@@ -29,14 +29,14 @@ it('refuses a misspelt metric or subject, and lists the known names', () => {
   expect(() => seriesKeysOf(catalogue, ['db2'], null)).toThrow('Available: db1, node-1.');
 });
 
-it('says that it leaves out a metric of another kind of subject', () => {
+it("a history query for a host omits a node's metric, and says so", () => {
   expect(seriesKeysOf(catalogue, ['db1'], ['cpuRatio', 'fsyncP99Ms'])).toEqual({
     keys: ['h-1/cpuRatio'],
     leftOut: 'there is no metric "fsyncP99Ms" for db1',
   });
 });
 
-it('warns about each cluster whose records an export cannot read', async () => {
+it('a history export warns about each cluster whose records it cannot read', async () => {
   const notices = await historyGapNotices(
     {
       catalogue: async () => ({
@@ -50,7 +50,7 @@ it('warns about each cluster whose records an export cannot read', async () => {
   expect(notices).toEqual(['users: Unreadable.']);
 });
 
-it('finds a former node by a reused name only in its own time', () => {
+it('a history query for a reused node name includes the former node only while it was a member', () => {
   const node = { kind: 'node', name: 'node-3' };
   const reused = {
     metrics: [{ kind: 'node', metric: 'keys', unit: 'count', help: '' }],

@@ -19,7 +19,7 @@ function shown(given: Partial<Parameters<typeof incidentReport>[0]>): string[] {
   return renderLines(linesOfReport(report), 80);
 }
 
-it('has the title, the duration, the cause and what to do in the first five lines, however long the cause is', () => {
+it('an incident report has the title, duration, cause and advice in its first five lines', () => {
   calmDown();
   end(3, 'killed');
   const explanation = explainIncident(facts);
@@ -34,7 +34,7 @@ it('has the title, the duration, the cause and what to do in the first five line
   }
 });
 
-it('points to the status if an open incident has no explanation', () => {
+it('the report of an open incident without an explanation points to `cluster status`', () => {
   const remedies = [{ kind: 'showStatus', cluster: 'orders' }] as const;
   expect(shown({ incident: { ...incident, endedAtUnixMs: null }, remedies }).slice(1)).toEqual([
     expect.stringMatching(/ and has been open for 30 s\.$/),

@@ -3,7 +3,7 @@ import { explainIncident } from '../../engine/incidents/causes/explain.ts';
 import { at, calmDown, end, facts, node, suffer } from '../../engine/incidents/causes/records-under-test.ts';
 import { incidentDetails, incidentSummary } from './incident-text.ts';
 
-test('the summary of several causes fits a screen of 80 by 24, and only the details list what is ruled out', () => {
+test('an incident summary with several causes fits 80x24, and only the details list ruled-out causes', () => {
   calmDown();
   suffer([1, 2], { commitP99Ms: 2000, fsyncP50Ms: 1900, longestSyncMs: 1950, diskUsedRatio: 0.9, deniedCalls: 5 });
   end(3, 'killed');
@@ -14,7 +14,7 @@ test('the summary of several causes fits a screen of 80 by 24, and only the deta
   expect(JSON.stringify(incidentDetails(explainIncident(facts)))).toContain('Ruled out');
 });
 
-test('the summary says so if it has no room for what is not known', () => {
+test('an incident summary says so if it has no room for its list of unknowns', () => {
   calmDown();
   end(3, 'killed');
   const lastLine = (count: number) =>
@@ -26,7 +26,7 @@ test('the summary says so if it has no room for what is not known', () => {
   expect(lastLine(0)).not.toContain('not known');
 });
 
-test('the summary says so if its period has several incidents', () => {
+test('an incident summary says so if its period has several incidents', () => {
   calmDown();
   end(3, 'killed');
   const summary = (...seconds: number[]) =>
@@ -38,13 +38,13 @@ test('the summary says so if its period has several incidents', () => {
   expect(summary(1, 20, 50)).not.toContain('incidents');
 });
 
-test('the hint for an unreadable record names its node and cluster', () => {
+test('the hint for an unreadable flight record names its node and cluster', () => {
   calmDown();
   Object.assign(node(2), { samples: [], problem: 'EACCES', remedies: [{ kind: 'showLog' }] });
   expect(incidentSummary(explainIncident(facts)).join()).toContain('node log node-2 --cluster orders');
 });
 
-test('the advice asks who killed a node only if that is not known', () => {
+test("an incident's advice says to find out who killed a node only if that is not known", () => {
   calmDown();
   end(3, 'killed');
   expect(incidentSummary(explainIncident(facts)).join()).toContain('find out who');
@@ -64,7 +64,7 @@ test('the advice asks who killed a node only if that is not known', () => {
 test.each([
   [[1, 2], false],
   [[1, 2, 3], true],
-])('the summary has the next step for each of the hosts %j, or says that steps are missing', (hosts, isCut) => {
+])('an incident summary has a next step for each of the hosts %j, or says that it omits some', (hosts, isCut) => {
   calmDown();
   const systemError = { code: 'EACCES', path: '/srv/data/synod/n-00000001/data' };
   for (const slot of hosts) end(slot, 'failed', { exitReason: 'accessDenied', systemError });
@@ -76,14 +76,14 @@ test.each([
 test.each([
   [61, true],
   [37, false],
-])('a second disk that is full from after the effect until second %i needs a step: %s', (until, isAdvised) => {
+])('a second disk that fills after the incident and stays full until second %i gets advice: %s', (until, isAdvised) => {
   calmDown();
   suffer([1], { isDiskFull: 1, commitP99Ms: 2000 });
   for (const sample of node(2).samples.slice(35, until)) sample.isDiskFull = 1;
   expect(incidentSummary(explainIncident(facts)).join().includes('some space on db2')).toBe(isAdvised);
 });
 
-test('the summary shows a metric that moved even if the advice fills the screen', () => {
+test('an incident summary shows a metric that moved even if the advice fills the screen', () => {
   calmDown();
   suffer([1], { commitP99Ms: 2000, fsyncP50Ms: 1900 });
   const explanation = explainIncident(facts);
@@ -91,7 +91,7 @@ test('the summary shows a metric that moved even if the advice fills the screen'
   expect(incidentSummary({ ...explanation, causes })).toContain('Metrics that moved');
 });
 
-test('the summary shows a second cause before further hosts, and names the findings that do not fit', () => {
+test('an incident summary prefers a second cause to repeats of the first, and names omitted findings', () => {
   calmDown();
   end(3, 'killed');
   const explanation = explainIncident(facts);
@@ -107,7 +107,7 @@ test('the summary shows a second cause before further hosts, and names the findi
   expect(incidentSummary(explanation).join()).not.toContain('More findings');
 });
 
-test('an earlier slowdown does not hide a node that is still stopped', () => {
+test('an incident summary puts a node that is still stopped before an earlier slowdown', () => {
   calmDown();
   facts.toUnixMs = at(60);
   suffer([1, 2, 3], { commitP99Ms: 491, lateMs: 700, cpuWaitMs: 700, longestPauseMs: 200 });
@@ -119,7 +119,7 @@ test('an earlier slowdown does not hide a node that is still stopped', () => {
   expect(JSON.stringify(incidentDetails(explainIncident(facts)))).toContain('Main effect lasted');
 });
 
-test('the details start with what is not known only if no cause is known', () => {
+test("an incident's details start with the unknowns only if no cause is known", () => {
   calmDown();
   end(3, 'killed');
   const explanation = { ...explainIncident(facts), notKnown: ['db1 is off.'] };

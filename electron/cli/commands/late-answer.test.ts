@@ -45,13 +45,13 @@ beforeEach(() => {
   vi.clearAllMocks();
 });
 
-it.for(['destroy', 'abandon'])('%s sends the consent from before the question', async (command) => {
+it.for(['destroy', 'abandon'])('`cluster %s` runs with the consent from before its prompt', async (command) => {
   await give(command);
   expect([now.generation, run.mock.calls]).toMatchObject([2, [[{ accepted: { consent: { generation: 1 } } }]]]);
   expect(JSON.stringify([now.asked, vi.mocked(addNotes).mock.calls])).toContain('Mind.');
 });
 
-it('a refused abandon does not say what it would have done', async () => {
+it("a refused `cluster abandon` does not print the preview's warnings", async () => {
   now.refusals = ['It has served.'];
   await expect(give('abandon')).rejects.toThrow('It has served.');
   expect(addNotes).not.toHaveBeenCalled();

@@ -22,7 +22,7 @@ function viewOf(change: Record<number, Change> = {}, certificatesExpireAtUnixMs 
 
 const shown = (view: ClusterView) => renderLines(linesOfReport(statusReport(view, [])));
 
-it('begins with the verdict, and only counts standing suggestions', () => {
+it('the status of a healthy cluster begins with the verdict, and only counts its suggestions', () => {
   const lines = shown(viewOf());
   expect(lines[0]).toMatch(/^orders: Ready for writes\. 3 of 3 nodes work/);
   expect(lines[2]).toMatch(/^node +host +role +lag +disk +version$/);
@@ -30,14 +30,14 @@ it('begins with the verdict, and only counts standing suggestions', () => {
   expect(lines.join()).not.toMatch(/CA key|ballot/);
 });
 
-it('shows an overdue backup and a certificate that expires soon, each once', () => {
+it('the status shows an overdue backup and a certificate that expires soon, each once', () => {
   const text = shown(viewOf({ 1: { sample: failing } }, NOW + DAY_MS)).join('\n');
   expect(text.match(/The backup is overdue/g)).toHaveLength(1);
   expect(text.match(/Certificates expire on/g)).toHaveLength(1);
   expect(text).toMatch(/^next: Replace the certificates\.\n.*rotate-certificates orders$/m);
 });
 
-it('has one next step during an outage, and nothing about backups, keys or certificates', () => {
+it('during an outage, the status has one next step and omits backups, keys and certificates', () => {
   const view = viewOf({ 1: { sample: { ...alone, ...failing } }, 2: stopped, 3: stopped }, NOW + DAY_MS);
   expect(view.health.detail).toMatch(/Certificates expire/);
   expect(view.health.detail).toMatch(/overdue/);
@@ -47,7 +47,7 @@ it('has one next step during an outage, and nothing about backups, keys or certi
   expect(lines.join()).not.toMatch(/backup|key|certificate|suggestion/i);
 });
 
-it('gives an unfinished change as the next step, and does not repeat it as a warning', () => {
+it('the status gives an unfinished change as the next step, and does not repeat it as a warning', () => {
   const observed = observedExample({ voters: 3 });
   const view = clusterView({ ...observed, cluster: { ...observed.cluster, lifecycle: 'incomplete' } });
   const reworded = { ...view, unfinished: [...view.unfinished.map((text) => `${text} Reworded.`), 'Another one.'] };
@@ -56,7 +56,7 @@ it('gives an unfinished change as the next step, and does not repeat it as a war
   expect(lines.filter((line) => line.startsWith('warning:'))).toEqual(['warning: Another one.']);
 });
 
-it('gives the command for an apply once, however many risks it resolves', () => {
+it('the status suggests `cluster apply` once, however many warnings it resolves', () => {
   const remedies = [{ kind: 'applyPlan', cluster: 'orders' }] as const;
   const cautions = (['dutiesMissing', 'drivesUnread', 'backupFolder'] as const).map((kind) => ({
     kind,

@@ -12,7 +12,7 @@ test("a host's own data directory overrides the default, in either order", () =>
   expect(foldersFor('b=/fast')).toEqual({ 'h-b': '/fast' });
 });
 
-test('a folder that would not be used is refused', () => {
+test('--data-dir is refused for a host outside the cluster, and for a relative or hidden path', () => {
   expect(() => foldersFor('c=/fast')).toThrow("c is not one of the cluster's hosts, a and b");
   expect(() => foldersFor('a=b=/fast')).toThrow('absolute path');
   expect(() => foldersFor('/srv/.synod')).toThrow('a hidden directory cannot be used');
@@ -53,11 +53,11 @@ test.for<[NewClusterOptionValues, ...string[]]>([
     'replace-node orders node-1 a --peer-port 2380 --client-port 3379 --data-dir /fast',
     'replace-node orders node-2 b --peer-port 2380 --client-port 3379',
   ],
-])('advises commands for an existing cluster: %j', ([given, ...commands]) => {
+])('create options that differ from an existing cluster get commands to change it: %j', ([given, ...commands]) => {
   expect(commandsFor(given)).toEqual(commands);
 });
 
-test('a cluster that was never finished may be destroyed instead', () => {
+test('create options that differ from an incomplete cluster also suggest `cluster destroy`', () => {
   const unfinished = { ...orders, lifecycle: 'incomplete' } as const;
   expect(commandsFor({ peerPort: 3380 }, unfinished)).toContain('destroy orders');
   expect(commandsFor({ hosts: 'a,b', ...ports }, unfinished)).toEqual([]);

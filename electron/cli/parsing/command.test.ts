@@ -2,7 +2,7 @@ import { Command } from 'commander';
 import { expect, expectTypeOf, it } from 'vitest';
 import { defineCommand } from './command.ts';
 
-it('gives arguments and options by name, with the types that their declarations imply', async () => {
+it("a command's handler gets its arguments and options by name, with their declared types", async () => {
   const program = new Command().option('--json');
   let seen: unknown;
   defineCommand('kv copy <key> [to] [more...]', {

@@ -21,7 +21,7 @@ async function parse(line: string): Promise<unknown[]> {
   return command.processedArgs;
 }
 
-it('takes every cluster argument as --cluster too, in any position, or not at all', async () => {
+it('every cluster argument may be omitted, or given as --cluster in any position', async () => {
   const commands = allOf(program).filter(({ registeredArguments: [first] }) => first?.name() === 'cluster');
   expect(commands.length).toBeGreaterThan(30);
   // It declares both forms itself, since its option also filters the backups of a destination.
@@ -43,9 +43,9 @@ it.each([
   ['kv undo a --until 5m', 'unknown option'],
   ['kv diff a --since 5', 'unknown option'],
   ['--cluster c host remove db1', 'unknown option'],
-])('refuses %s', (line, reason) => expect(parse(line)).rejects.toThrow(reason));
+])('the parser refuses "%s"', (line, reason) => expect(parse(line)).rejects.toThrow(reason));
 
-it('leaves the spelling of every command alone, and accepts the usual verbs for it', () => {
+it('every command keeps its own name, and accepts the usual aliases such as rm and ls', () => {
   const removals = ['delete', 'del', 'rm', 'remove'];
   for (const command of allOf(program).slice(1)) {
     const verb = command.name();
@@ -55,7 +55,7 @@ it('leaves the spelling of every command alone, and accepts the usual verbs for 
   }
 });
 
-it('takes --since and --until for every time range', () => {
+it('every command with a time range accepts --since and --until for --from and --to', () => {
   const names = allOf(program)
     .filter(({ options }) => options.some(({ flags }) => flags === '--from <time>'))
     .map(nameOf);
@@ -75,7 +75,7 @@ it.each([
   ['runbook show no-quorum', 'runbook no-quorum'],
   ['user rm rm', 'auth user delete rm'],
   ['kv undo --since 5m --why --since -- --since', 'kv undo --to 5m --why --since -- --since'],
-])('reads "%s" as "%s"', (typed, meant) => expect(respelled(typed)).toBe(meant));
+])('the parser reads the alias "%s" as "%s"', (typed, meant) => expect(respelled(typed)).toBe(meant));
 
 it.each([
   ['stop node-1', 'node stop'],
@@ -101,7 +101,7 @@ it.each([
   ['partition heal', 'fault heal'],
   ['endpoint health', 'status'],
   ['snapshot save f', 'cluster backup --to FILE'],
-])('for "%s", suggests "%s"', (typed, meant) =>
+])('the unknown command "%s" gets the suggestion "%s"', (typed, meant) =>
   expect(suggested(typed)).toMatch(new RegExp(`mean synod ${meant}( [^a-z,][^,]*)?\\?`)),
 );
 
@@ -115,14 +115,14 @@ it.each([
   ['host add db1 --ssh-user a', 'mean --user'],
   ['host list -o yaml', '--json'],
   ['--endpoints=a get b', '--cluster'],
-])('advises on "%s" with "%s"', (typed, advice) => expect(suggested(typed)).toContain(advice));
+])('the mistake "%s" gets the hint "%s"', (typed, advice) => expect(suggested(typed)).toContain(advice));
 
 it.each(['kv put a -- -o', 'kv put a b --why -w', 'kv find --prefix a', 'status --state -o', 'status -w --help'])(
-  'does not object to "%s"',
+  'the valid command "%s" gets no suggestion',
   (line) => expect(suggested(line)).toBeNull(),
 );
 
-it('suggests each counterpart for all of its phrases, and the counterpart parses', async () => {
+it('each phrase in the table of equivalents suggests its synod command, which parses', async () => {
   for (const [line, phrases] of Object.entries(equivalentCommands)) {
     for (const [objects = '', verbs = ''] of phrases.map((phrase) => phrase.split(' ')))
       for (const typed of objects.split('|').flatMap((one) => verbs.split('|').map((verb) => `${one} ${verb}`.trim())))
@@ -137,7 +137,7 @@ it('suggests each counterpart for all of its phrases, and the counterpart parses
   }
 });
 
-it('suggests the command of another group only if it does the same job', () => {
+it("an unknown subcommand suggests another group's command only if that does the same job", () => {
   const verbs = new Set(allOf(program).map((one) => one.name()));
   const strays = program.commands.flatMap((group) =>
     [...verbs]
@@ -167,25 +167,25 @@ it('suggests the command of another group only if it does the same job', () => {
 });
 
 it.each(['cluster delete-user a', 'cluster delete-logs', 'delete my-cluster-key', 'host remove-label a'])(
-  'does not answer "%s" with the removal of a whole cluster or host alone',
+  'the suggestion for "%s" is not just to destroy a cluster or remove a host',
   (line) => expect(suggested(line) ?? '').not.toMatch(/mean synod (cluster destroy|host remove HOST)\?/),
 );
 
-it('prints the options and an example below a usage error', async () => {
+it("a usage error is followed by the command's options and an example", async () => {
   let printed = '';
   const fresh = createCliProgram('', { writeErr: (text) => (printed += text) });
   await expect(fresh.parseAsync(['clients', 'limit'], { from: 'user' })).rejects.toThrow('missing required');
   expect(printed).toMatch(/options: .*--rate.*\n {2}example: synod clients limit billing/);
 });
 
-it('lists every command under a job, and has examples that parse', async () => {
+it('every top-level command has a help group, and every example in the help parses', async () => {
   expect(program.commands.filter((one) => one.helpGroup() === '').map(nameOf)).toEqual([]);
   expect(program.commands[0]?.name()).toBe('demo');
   expect(allOf(program).map(nameOf)).toEqual(expect.arrayContaining(Object.keys(commandExamples)));
   for (const [name, lines] of Object.entries(commandExamples)) for (const line of lines) await parse(`${name} ${line}`);
 });
 
-it('checks a restore with --cluster like one with --into', async () => {
+it('`cluster restore` validates --bump-revision with --cluster as it does with --into', async () => {
   // The invalid --bump-revision ends the command before it opens any state.
   const words = ['cluster', 'restore', 'f', '--cluster', 'c', '--bump-revision', 'x'];
   await expect(createCliProgram('', {}).parseAsync(words, { from: 'user' })).rejects.toThrow(/whole number from [1-9]/);
@@ -199,11 +199,11 @@ it.for([
   ['kv get a --output=json --rev 3', 'kv get a --json --revision 3'],
   ['kv put a -- -o json', 'kv put a -- -o json'],
   ['kv get version', 'kv get version'],
-] as const)('reads "%s" as "%s"', ([typed, meant]) => {
+] as const)('the parser normalizes "%s" to "%s"', ([typed, meant]) => {
   expect(respelled(typed)).toBe(meant);
 });
 
-it('lists every cluster command under a task, with the daily ones first', () => {
+it('every cluster command has a help group, and the everyday commands come first', () => {
   const cluster = program.commands.find((one) => one.name() === 'cluster');
   expect(cluster?.commands.filter((one) => one.helpGroup() === '').map(nameOf)).toEqual([]);
   expect(cluster?.helpInformation()).toMatch(/\nEveryday use:\n {2}status /);

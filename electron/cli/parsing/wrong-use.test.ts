@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { formatUsageError } from './wrong-use.ts';
 
-it('keeps a typed line break within its line', () => {
+it('a usage error escapes a line break in an argument', () => {
   expect(formatUsageError("error: argument '1\nz' is invalid.\n")).toBe("synod: argument '1\\nz' is invalid.\n");
 });
 
-it('leaves the suggestion on its own line', () => {
+it('a usage error keeps its suggestion on a separate line', () => {
   const said = "unknown option '--jsn'\n(Did you mean --json?)\n";
   expect(formatUsageError(`error: ${said}`)).toBe(`synod: ${said}`);
 });

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { FailureError } from '../../engine/state/failures/failure.ts';
 import { printFailure } from './failure.ts';
 
-it('indents the lines of a log in a message, and writes their control characters out', () => {
+it('a multi-line failure message is printed indented, with control characters escaped', () => {
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   onTestFinished(() => write.mockRestore());
   printFailure(new FailureError({ kind: 'refused', message: 'did not start\nno\x1b data', nextStep: 'Look.' }).failure);

@@ -26,22 +26,22 @@ it.for([
   ['the log', () => createEngineLogger().warn(FOREIGN), `synod: ${AS_TEXT}\n`],
   ['a screen', () => redrawScreen([FOREIGN]), `\x1b[H${AS_TEXT}\x1b[K\n\x1b[J`],
   ['progress', () => [showProgressLines([FOREIGN]), clearProgressLines()], `${AS_TEXT}\n\x1b[1F\x1b[J`],
-] as const)('prints foreign text in %s as one line of text', async ([, work, expected]) => {
+] as const)('control characters in %s are printed as escapes, on one line', async ([, work, expected]) => {
   expect(await written(work)).toBe(expected);
 });
 
-it('leaves the letters of all scripts, joined emoji and backslashes as they are', async () => {
+it('output leaves non-Latin letters, joined emoji and backslashes unescaped', async () => {
   const text = 'Prüfung שלום 数据 👩\u200d💻 a\\x00';
   expect(await written(() => printNote(text))).toBe(`${text}\n`);
 });
 
-it('prints JSON that has the same value, without control characters', async () => {
+it('JSON output escapes control characters and still parses to the same value', async () => {
   const json = await written(() => printResult({ json: true }, { why: FOREIGN }, () => []));
   expect(json).toMatch(/^[ -~]+\n$/);
   expect(JSON.parse(json)).toEqual({ ok: true, why: FOREIGN });
 });
 
-it("gives the next step before a host's error output, and indents every line of that output", async () => {
+it("a printed failure gives the next step before the host's stderr, and indents all of that stderr", async () => {
   const failure = {
     kind: 'commandFailed',
     message: 'No.',
@@ -60,13 +60,13 @@ it("gives the next step before a host's error output, and indents every line of 
 `);
 });
 
-it('gives data unchanged to a pipe, and as text to a terminal', async () => {
+it('a raw value is written unchanged to a pipe, and escaped to a terminal', async () => {
   const value = Buffer.from('one\x1b[2J\ntwo');
   expect(await written(() => printRawData(value), { isTTY: false })).toBe('one\x1b[2J\ntwo');
   expect(await written(() => printRawData(value))).toBe('one\\x1b[2J\ntwo\n');
 });
 
-it('says without an error code that stdout is on a full disk', async () => {
+it('a full disk under stdout is reported in plain words, without an error code', async () => {
   const full = Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC', syscall: 'write' });
   const text = await written(() => {
     Object.assign(process.stdout, { on: (_: string, handle: (error: Error) => void) => handle(full) });

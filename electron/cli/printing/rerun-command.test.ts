@@ -17,17 +17,17 @@ it.each([
   ['kv put a hush', { '--seen': '4' }, 'repeat the same command with --seen 4'],
   ['--state x --json kv put a hush --seen 3', { '--seen': null }, 'repeat the same command without --seen'],
   ['alert --state=x add --webhook https://chat.example/hush', {}, 'repeat the same command'],
-] as const)('the advice for "%s" does not repeat its arguments', (typed, others, next) => {
+] as const)('the rerun advice for "%s" does not repeat arguments that may be secret', (typed, others, next) => {
   expect(formatRerunCommand(others, typed.split(' '))).toBe(next);
 });
 
-it('quotes words for the shell', () => {
+it('the rerun command quotes words for the shell', () => {
   expect(formatRerunCommand({ '--confirm': "it's" }, ['kv', 'del', 'a b'])).toBe(
     `synod kv del 'a b' --confirm 'it'\\''s'`,
   );
 });
 
-it('leaves an option out', () => {
+it('the rerun command omits an option that is set to null or false', () => {
   expect(formatRerunCommand({ '--seen': null }, ['kv', 'del', 'a', '--seen=3'])).toBe('synod kv del a');
   expect(formatRerunCommand({ '--seen': null, '--yes': false }, ['kv', 'del', '--seen', '3', '--yes', 'a'])).toBe(
     'synod kv del a',
@@ -42,19 +42,19 @@ it.each([
     "See them: synod --state '/srv/my synod data' fault list, or synod --state '/srv/my synod data' kv list.",
   ],
   [['--state=x', 'host'], 'See them: synod --state=x fault list, or synod --state=x kv list.'],
-])('adds the state folder of %j to suggested commands', (typed, reported) => {
+])('suggested commands inherit the --state option of %j', (typed, reported) => {
   expect(withActualCommandName('See them: synod fault list, or synod kv list.', typed)).toBe(reported);
   expect(withActualCommandName(reported, typed)).toBe(reported);
 });
 
-it('leaves a complete command unchanged', () => {
+it('a suggested command that already has --state is left unchanged', () => {
   const typed = ['host', 'remove', 'a', '--gone', '--state', 'dir'];
   const reported = `To confirm: ${formatRerunCommand({ '--yes': true }, typed)}`;
   expect(reported).toBe('To confirm: synod --state dir host remove a --gone --yes');
   expect(withActualCommandName(reported, typed)).toBe(reported);
 });
 
-it('leaves a quoted word with an apostrophe unchanged', () => {
+it('a suggested command whose quoted --state has an apostrophe is left unchanged', () => {
   const typed = ['--state', "Ann's synod state"];
   const hint = `To see it: ${formatSynodCommand(['cluster', 'status'], typed)}`;
   expect(withActualCommandName(hint, typed)).toBe(hint);

@@ -16,13 +16,13 @@ const routesAt = (level: ClusterView['health']['level']) =>
     [],
   );
 
-it('offers to start nodes and to heal faults if writes have stopped', () => {
+it('the recovery hints offer to start nodes and to heal faults if writes have stopped', () => {
   expect(routesAt('bad')).toEqual([
     'To start the node: synod node start node-1 --cluster orders',
     'To heal all faults: synod fault heal --cluster orders',
   ]);
 });
 
-it('suggests no repair of deliberate stops and faults while writes work', () => {
+it('there are no recovery hints for stopped nodes or injected faults while writes work', () => {
   expect(routesAt('warn')).toEqual([]);
 });

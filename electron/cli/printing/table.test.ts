@@ -11,7 +11,7 @@ const checks = [
 ] as const;
 const headers = ['check', 'verdict', 'found', 'next step'];
 
-it('aligns its columns', () => {
+it('a table aligns its columns, and shows null as unknown', () => {
   expect(
     table(
       ['node', 'behind'],
@@ -23,7 +23,7 @@ it('aligns its columns', () => {
   ).toBe('node    behind\nnode-1  0\nn       unknown');
 });
 
-it('wraps cells in a narrow terminal', () => {
+it('a table wraps its cells in a narrow terminal', () => {
   expect(table(headers, checks, 60)).toBe(`check  verdict  found         next step
 disk   warn     vda: turns    A sync waits for the platter;
                               a solid-state disk is several
@@ -32,23 +32,23 @@ login  pass     as root
 drive  unknown  told by none  Try \`smartctl -a /dev/vda\`.`);
 });
 
-it.each([200, 80, 60, 50])('fits %i columns', (columns) => {
+it.each([200, 80, 60, 50])('a table fits a terminal of %i columns', (columns) => {
   for (const line of table(headers, checks, columns).split('\n')) expect(line.length).toBeLessThanOrEqual(columns);
 });
 
-it('narrows the gaps if no cell can wrap, and then moves the last column below its row', () => {
+it('a table that cannot wrap first narrows its gaps, then moves the last column below its row', () => {
   const rows = [['orders', 3, 'orders.backup']];
   const names = ['cluster', 'revision', 'backup'];
   expect(table(names, rows, 30)).toBe('cluster revision backup\norders  3        orders.backup');
   expect(table(names, rows, 29)).toBe('cluster  revision\n  backup\norders   3\n  orders.backup');
 });
 
-it('does not split a word that fits on a line of its own', () => {
+it('a table does not split a word that fits on a line of its own', () => {
   const path = '/srv/data/a-folder-with-a-long-name';
   expect(table(['host', 'home'], [['db1', path]], 37)).toContain(path);
 });
 
-it.for([120, 80, 40])('fits the names of Kubernetes into %i columns, and loses nothing', (columns) => {
+it.for([120, 80, 40])('a table fits a long Kubernetes key into %i columns without truncating it', (columns) => {
   const key =
     '/registry/apiextensions.k8s.io/customresourcedefinitions/clusterissuers.cert-manager.io/a-name-of-an-object-5d78c9869d';
   for (const row of [
@@ -62,11 +62,11 @@ it.for([120, 80, 40])('fits the names of Kubernetes into %i columns, and loses n
   }
 });
 
-it('counts two columns for a wide character', () => {
+it('a table counts two columns for a wide character', () => {
   expect(table(['key', 'size'], [['東京都', 1]])).toBe('key     size\n東京都  1');
   expect(table(['key', 'size'], [['東京都千代田区', 1]], 12)).toBe('key     size\n東京都  1\n千代田\n区');
 });
 
-it('keeps a value with control characters in its cell, and the next column aligned', () => {
+it('a table escapes control characters in a cell, and keeps the next column aligned', () => {
   expect(table(['why', 'who'], [['a\x1b[2J\nb', 'ann']])).toBe('why          who\na\\x1b[2J\\nb  ann');
 });

@@ -33,12 +33,12 @@ it.for<[ConsentRequest, ConsentOptions, string | null, RegExp]>([
   [{ show }, {}, null, /^OnlyShown.*--yes$/],
   [{ show }, { json: true }, 'yes', /^OnlyShown/],
   [{ show, lead: 'Nothing was adopted' }, {}, 'no', /^OnlyShown Nothing was adopted/],
-])('a question %j with options %j and answer %s ends as %s', async ([matter, given, answer, expected]) => {
+])('consent for %j with options %j and answer %s ends as %s', async ([matter, given, answer, expected]) => {
   person.answer = answer;
   expect((await requireConsent(given, matter).catch(describeError)) ?? 'runs').toMatch(expected);
 });
 
-it('does not ask about a plan that was redirected to a file', async () => {
+it('consent requires --yes instead of a prompt if the plan was redirected to a file', async () => {
   Object.assign(person, { answer: 'yes', isStdoutRedirected: true });
   onTestFinished(() => void (person.isStdoutRedirected = false));
   await expect(requireConsent({}, { show, needsStdout: true })).rejects.toThrow(/--yes$/);

@@ -5,7 +5,7 @@ import { interruptedFailureOf } from './follow.ts';
 it.each([
   ['aborted', null],
   ['commandFailed', 'gzip -dc'],
-])('after Ctrl-C, shows the command on the host only if it failed: %s', (kind, command) => {
+])("after Ctrl-C, an operation's failure shows the host's command only if that failed: %s", (kind, command) => {
   const operation = { title: 'Create orders', failure: { kind, message: 'It ended.', command: 'gzip -dc' } };
   const { failure } = interruptedFailureOf(operation as Operation, { during: '', goOn: 'synod cluster apply orders' });
   expect(failure.command).toBe(command);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { ClusterView, Failure, FaultView, HostView, NodeView } from '../../contract/model/model.ts';
 import { hasNodeReported, monitoringProblems } from './observed.ts';
 
-it('names the cluster in the next step, once for all hosts that need it', () => {
+it('a monitoring problem on several hosts gets one next step, which names the cluster', () => {
   const hosts = ['db1', 'db2'].map((hostId) => {
     const failure = {
       message: `${hostId}: the agent ended`,
@@ -20,7 +20,7 @@ it('names the cluster in the next step, once for all hosts that need it', () => 
   ]);
 });
 
-it('says why a host with nodes cannot be reached, and leaves out hosts without nodes', () => {
+it('monitoring problems say why a host is unreachable, and omit hosts without nodes', () => {
   const reachability = { state: 'unreachable', failure: { message: 'no route', nextStep: 'Check the address.' } };
   const hosts = [
     { name: 'db1', nodeIds: ['n'], reachability },
@@ -29,7 +29,7 @@ it('says why a host with nodes cannot be reached, and leaves out hosts without n
   expect(monitoringProblems({ hosts, clusters: [] })).toEqual(['  note: db1: no route.', '        Check the address.']);
 });
 
-it('waits until the engine has the details of the faults on a node that answers', () => {
+it('a node counts as having reported only once the state of its faults is known', () => {
   const node = { nodeId: 'n', observedAtUnixMs: 1, sample: { faults: [{ faultId: 'f' }] } } as NodeView;
   const silent = { ...node, sample: null };
   const known = (state: string, pausesNodes = false) =>

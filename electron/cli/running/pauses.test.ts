@@ -22,13 +22,13 @@ function pauseTwo(example: Example, given = {}) {
 it.each<[string, Example]>([
   ['2 are needed. To confirm', { voters: 3 }],
   ['node-3 does not respond', { voters: 7, change: { 3: { sample: false } } }],
-])('pauses none of several nodes if it says "%s"', async (message, example) => {
+])('pausing two nodes pauses neither if the preview says "%s"', async (message, example) => {
   const { run, done } = pauseTwo(example);
   await expect(done).rejects.toThrow(message);
   expect(run).not.toHaveBeenCalled();
 });
 
-it('pauses a minority without a question', async () => {
+it('pausing a minority of the nodes needs no confirmation', async () => {
   expect(await pauseTwo({ voters: 5 }).done).toHaveLength(2);
 });
 
@@ -36,7 +36,7 @@ it.for([
   [{}, true],
   [{ yes: true }, false],
   [{ json: true }, false],
-] as const)('with options %j, printing the steps of a pause is %s', async ([given, prints]) => {
+] as const)('with the options %j, a pause prints its steps: %s', async ([given, prints]) => {
   vi.mocked(print).mockClear();
   await pauseTwo({ voters: 5 }, given).done;
   expect(JSON.stringify(vi.mocked(print).mock.calls).includes('1. host-2: set the fault to expire')).toBe(prints);

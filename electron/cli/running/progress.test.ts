@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Operation } from '../../contract/model/model.ts';
 import { describeProgress } from './progress.ts';
 
-it('has one line for each step, however many hosts it runs on', () => {
+it('the progress display has one line for each step, however many hosts it runs on', () => {
   const steps = [
     ['Connect', 'db1', 'succeeded', 'as ops'],
     ['Connect', 'db2', 'succeeded', 'as ops'],

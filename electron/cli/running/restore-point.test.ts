@@ -13,7 +13,7 @@ test('a restore point is a past time, a revision or "latest"', () => {
   expect(() => restoreTargetOf({ at: 'soon' })).toThrow('not a time');
 });
 
-test('the source may be a backup destination or a cluster, but not a backup file', () => {
+test('a point-in-time restore reads from a backup destination or a cluster, but not a backup file', () => {
   expect(replaySourceOf('db4:/mnt/backups', { cluster: 'orders' })).toEqual({
     from: 'db4:/mnt/backups',
     cluster: 'orders',
@@ -23,7 +23,7 @@ test('the source may be a backup destination or a cluster, but not a backup file
   expect(() => replaySourceOf(import.meta.filename, {})).toThrow('only one point in time');
 });
 
-test('the hints name revisions in place of the time that was typed', () => {
+test("a restore's hints use --revision in place of the --at time that was typed", () => {
   const command = {
     kind: 'restore',
     file: 'revision 9 of c-abcd1234',

@@ -9,7 +9,7 @@ it.each([
   ['~', homedir()],
   ['keys/id', resolve('keys/id')],
   ['/etc/~/key', '/etc/~/key'],
-])('resolves %s to %s', (typed, path) => {
+])('the path %s in --key or --state resolves to %s', (typed, path) => {
   expect(hostAuthOf({ key: typed })).toEqual({ kind: 'key', path });
   expect(resolveStateDir(typed)).toBe(path);
 });

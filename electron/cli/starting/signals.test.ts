@@ -25,7 +25,7 @@ async function interruptible() {
   };
 }
 
-it('counts a Ctrl-C once even if the launcher forwards it late, and exits at the second', async () => {
+it('one Ctrl-C counts once even if the launcher forwards it late, and a second one exits', async () => {
   const { send, handleLauncherCtrlC, handle, stopListening } = await interruptible();
   send('SIGINT');
   stopListening();
@@ -40,7 +40,7 @@ it('counts a Ctrl-C once even if the launcher forwards it late, and exits at the
 it.each([
   ['SIGTERM', 143],
   ['SIGHUP', 129],
-])('shuts down cleanly on a repeated %s, and exits with its code', async (signal, exitCode) => {
+])("a repeated %s starts only one clean shutdown, which exits with that signal's code", async (signal, exitCode) => {
   const { send, handle, exitAsInterrupted } = await interruptible();
   for (const one of [signal, 'SIGTERM', 'SIGHUP']) {
     send(one);
@@ -51,7 +51,7 @@ it.each([
   expect(detachIfEngineShared.mock.calls).toEqual([[exitCode]]);
 });
 
-it('ends at once if nothing has to be stopped', async () => {
+it('SIGTERM exits at once if no work has to be stopped', async () => {
   const { send, stopListening } = await interruptible();
   stopListening();
   send('SIGTERM');

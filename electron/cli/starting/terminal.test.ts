@@ -4,7 +4,7 @@ import { printPromptLines } from './terminal.ts';
 
 afterEach(() => void vi.unstubAllGlobals());
 
-it('removes the progress lines before a line that must stay', () => {
+it("the terminal's progress lines are erased before a permanent line is printed", () => {
   const written: string[] = [];
   vi.stubGlobal('process', { ...process, stderr: { isTTY: true, write: (text: string) => written.push(text) } });
   showProgressLines(['db1 Run: 12 s so far']);

@@ -4,7 +4,7 @@ import { expect, expectTypeOf, it, vi } from 'vitest';
 import { UsageError } from '../printing/errors.ts';
 import { withEngine, type withReadOnlyEngine } from './with-engine.ts';
 
-it('does not begin work that may write in a state folder that is missing', async () => {
+it('a command that may write is refused if the state directory does not exist', async () => {
   const typo = join(import.meta.dirname, 'no-such-folder');
   const work = vi.fn(async () => {});
   await expect(withEngine({ state: typo }, work)).rejects.toThrow(UsageError);

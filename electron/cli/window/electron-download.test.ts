@@ -23,7 +23,7 @@ function setUp() {
   return { folder, written };
 }
 
-it('tries again at once after a download that the user interrupted', async () => {
+it('the Electron download is retried at the next start if the user interrupted it', async () => {
   const { folder, written } = setUp();
   vi.spyOn(signals, 'wasSignalled').mockReturnValue(true);
   writeFileSync(join(folder, 'install.js'), "process.kill(process.pid, 'SIGINT');");
@@ -32,7 +32,7 @@ it('tries again at once after a download that the user interrupted', async () =>
   expect(written.mock.calls.join().match(/Downloading|tomorrow/g)).toEqual(['Downloading', 'Downloading']);
 });
 
-it('shows progress, offers the browser within 10 s, and does not repeat a download that hung', async () => {
+it('a hung Electron download shows progress, offers the browser in 10 s, and is not retried at once', async () => {
   const { folder, written } = setUp();
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance'] });
   writeFileSync(join(folder, 'install.js'), HANGING_INSTALLER);

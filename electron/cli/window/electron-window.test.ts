@@ -40,7 +40,7 @@ async function whenWaiting(): Promise<void> {
   while (!existsSync(join(folder, 'waiting'))) await new Promise(setImmediate);
 }
 
-describe('the desktop application of a command', { timeout: 30_000 }, () => {
+describe('the Electron process that a command starts', { timeout: 30_000 }, () => {
   it.each(['exit 0', 'exit 1', `echo ${WINDOW_STATUS_LINES.blank}; exit`])(
     'is given time to quit when it is closed: %s',
     async (end) => {
@@ -71,7 +71,7 @@ describe('the desktop application of a command', { timeout: 30_000 }, () => {
     expect(await window.ended).toEqual({ obstacle: expect.stringContaining('no context') });
   });
 
-  it('is soon killed when it hangs without a window and is closed', async () => {
+  it('is killed within 10 s if it ignores SIGTERM before it has a window', async () => {
     const window = await open(`trap '' TERM; ${WAIT}`);
     await whenWaiting();
     void window.close();
@@ -104,13 +104,13 @@ it.each([
   ['true', null],
   ['false', 'The browser false failed (exit code 1).'],
   ['/no/browser', 'The browser cannot start: spawn /no/browser ENOENT.'],
-])('distinguishes a failed browser from a closed one: %s', async (browser, obstacle) => {
+])('opening the browser %s reports a problem only if it fails or cannot start', async (browser, obstacle) => {
   vi.spyOn(process, 'getuid').mockReturnValue(1000);
   vi.stubEnv('SYNOD_BROWSER', browser);
   expect(await openAppWindow('about:blank', () => {}).ended).toBe(obstacle);
 });
 
-it('gives a browser its link in a private file instead of its arguments, and deletes that file', async () => {
+it('a browser gets the sign-in link in a private temporary file, not in its arguments', async () => {
   const browser = join(folder, 'browser');
   const script = `cd ${folder}; echo "$@" >arguments; page=\${1#--app=file://}; cp -p "$page" page; echo "$page" >path`;
   writeFileSync(browser, `#!/bin/sh\n${script}\n`, { mode: 0o755 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readServeOptions } from './serve-options.ts';
 
-it.each(['utf8', 'utf16le'] as const)('reads a client secret that Windows has saved in %s', async (encoding) => {
+it.each(['utf8', 'utf16le'] as const)('`serve` reads an OIDC secret file with a BOM in %s', async (encoding) => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'synod-serve-'));
   const oidcClientSecretFile = join(folder.path, 'secret');
   writeFileSync(oidcClientSecretFile, '\ufeffthe secret\r\n', encoding);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type JsonDiff, diffJson, applyJsonDiff, jsonDiffSchema, toJsonDiffs, fromJsonDiffs } from './json-diff.ts';
 
-describe('changes between values', () => {
+describe('a JSON diff', () => {
   const before: { hosts: { id: number; cpu: number | null }[]; version: string; note: string } = {
     hosts: [
       { id: 1, cpu: 0.1 },
@@ -34,7 +34,7 @@ describe('changes between values', () => {
     ['something else', before, 7],
     ['a key that is undefined now', { a: 1, b: 2 }, { a: 1, b: undefined }],
     ['a key that every object has', { a: 1 }, { a: 1, toString: 'x' }],
-  ])('reproduces the new value with %s', (_what, from, to) => {
+  ])('reproduces the new value when applied (%s)', (_what, from, to) => {
     const change = diffJson(from, to) as JsonDiff;
     const sent = jsonDiffSchema.parse(JSON.parse(JSON.stringify(change)));
     expect(applyJsonDiff(from, sent)).toEqual(to);
@@ -51,12 +51,12 @@ describe('changes between values', () => {
     expect(before.hosts[1]?.cpu).toBeNull();
   });
 
-  it('sends a group of figures whole when most of them changed', () => {
+  it('replaces a whole object if most of its fields changed', () => {
     const change = diffJson({ sync: { p50: 1, p99: 2, max: 9 } }, { sync: { p50: 2, p99: 3, max: 9 } });
     expect(change).toEqual({ of: { sync: { is: { p50: 2, p99: 3, max: 9 } } } });
   });
 
-  it('yields complete values and skips repeated ones', async () => {
+  it('stream yields complete values and skips repeated ones', async () => {
     async function* values() {
       yield* [[1], [1], [1, 2], [2]];
     }

@@ -28,7 +28,7 @@ it('random keys survive escaping and unescaping', () => {
   }
 });
 
-it('refuses an unknown escape', () => {
+it('unescaping a key returns null for an invalid escape sequence', () => {
   for (const text of ['\\', 'a\\q', '\\x0', '\\xzz', 'a\\']) expect(keyBytes(text)).toBeNull();
   expect(keyBytes('')).toEqual(new Uint8Array(0));
 });

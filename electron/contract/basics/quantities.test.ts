@@ -7,11 +7,11 @@ it.each([
   [1100, ['1.1s', '1s100ms', '1100000us']],
   [0.5, ['.5ms', '500µs']],
   [694_800_000, ['1w1d1h', '8 days 1 hour']],
-])('reads %d ms however it is spelt', (ms, texts) => {
+])('every spelling of a duration of %d ms parses to that value', (ms, texts) => {
   expect(texts.map((text) => parseDurationInput(text))).toEqual(texts.map(() => ms));
 });
 
-it('gives a bare number the unit that the caller names', () => {
+it("a number without a unit takes the caller's default unit, and is refused if there is none", () => {
   expect(['30', '30.0', '3e1', '+30', '30s'].map((text) => parseDurationInput(text, { bare: 's' }))).toEqual(
     Array(5).fill(30_000),
   );
@@ -33,11 +33,11 @@ it.each([
   ['1,500 s', 'ambiguous', 'comma'],
   ['-5s', 'outOfRange', 'negative'],
   [`${'9'.repeat(400)}s`, 'outOfRange', 'at most'],
-])('refuses the duration %j as %s', (text, kind, cause) => {
+])('the duration %j is refused as %s', (text, kind, cause) => {
   expect(parseDurationInput(text, { bare: 's' })).toEqual({ kind, message: expect.stringContaining(cause) });
 });
 
-it('accepts values at the bounds, and names the bound that is exceeded', () => {
+it('a quantity is accepted at its bounds, and a refusal names the bound that is exceeded', () => {
   const read = (text: string) => parseDurationInput(text, { min: 1000, max: 3_600_000, step: 1000 });
   expect(['1s', '1h'].map(read)).toEqual([1000, 3_600_000]);
   expect(['999ms', '1h1s', '1.5s'].map(read)).toEqual(
@@ -50,7 +50,7 @@ it('accepts values at the bounds, and names the bound that is exceeded', () => {
     expect(parsePercentInput(`${percent} %`, { min: percent / 100, max: percent / 100 })).toBe(percent / 100);
 });
 
-it('counts sizes in 1024s, except with kB, MB and GB', () => {
+it('size units are powers of 1024, except kB, MB and GB', () => {
   expect(['2G', '2g', '2Gi', '2 GiB', '2048M', '2147483648'].map((text) => parseSizeInput(text))).toEqual(
     Array(6).fill(2 ** 31),
   );
@@ -58,7 +58,7 @@ it('counts sizes in 1024s, except with kB, MB and GB', () => {
   expect(parseSizeInput('0.1 KiB')).toBe(102);
 });
 
-it('reads back the durations and sizes that Synod prints', () => {
+it('the durations and sizes that Synod prints parse back to within 5 %', () => {
   for (let value = 1; value < 2 ** 52; value = Math.ceil(value * 1.037)) {
     for (const [format, read] of [
       [formatBytes, parseSizeInput],

@@ -14,22 +14,22 @@ const encoders = {
   'UTF-32BE': (text: string) => utf32(text).swap32(),
 };
 
-it.for(Object.entries(encoders))('reads %s with and without a byte order mark, and with any line end', ([, encode]) => {
+it.for(Object.entries(encoders))('a %s file decodes with or without a BOM, and with any line ending', ([, encode]) => {
   for (const mark of ['', '\ufeff'])
     for (const end of ['\n', '\r\n', '\r', '\r\r\n'])
       expect(decodeText(encode(mark + TEXT.replaceAll('\n', end)))).toBe(TEXT);
 });
 
-it('reads Windows-1252, also as some lines of a file in UTF-8', () => {
+it('a Windows-1252 file decodes, also if it is mixed with lines in UTF-8', () => {
   expect(decodeText(windows1252(TEXT))).toBe(TEXT);
   expect(decodeText(Buffer.concat([Buffer.from(TEXT), windows1252(TEXT)]))).toBe(TEXT + TEXT);
 });
 
-it('drops the byte order marks of joined files', () => {
+it('decoding drops the byte order marks inside concatenated files', () => {
   expect(decodeText(Buffer.from('\ufeffone\n\ufefftwo\n'))).toBe('one\ntwo\n');
 });
 
-it('does not take another script for Western letters', () => {
+it('Cyrillic text in a legacy code page is reported as an encoding problem', () => {
   const [cyrillic = '', plain = ''] = decodeText(Buffer.from('# \xcf\xf0\xe8\xe2\xe5\xf2\nname', 'latin1')).split('\n');
   expect(encodingProblem(cyrillic)).toContain('Save the file as UTF-8');
   expect(encodingProblem(plain)).toBeNull();
@@ -37,7 +37,7 @@ it('does not take another script for Western letters', () => {
 
 it.for(['', 'a', 'ab'])('decodes the short text %j', (text) => expect(decodeText(Buffer.from(text))).toBe(text));
 
-it('tells whether the encoding of a password must be guessed', () => {
+it('a password in UTF-8 or UTF-16 is recognized as Unicode, and one in Latin-1 is not', () => {
   const saved = (['utf8', 'utf16le', 'latin1'] as const).map((encoding) => Buffer.from('pässword\n', encoding));
   expect(saved.map(isUnicodeText)).toEqual([true, true, false]);
 });

@@ -12,7 +12,7 @@ const restored = {
 const verdictWith = (more: object) =>
   describeRehearsal({ ...restored, ...more } as unknown as RestoreRehearsal, String)[0];
 
-it('does not call a rehearsal a success if its destination protects nothing', () => {
+it('a restore rehearsal with a warning about its destination is not reported as a success', () => {
   const warning = '/mnt/b is local.';
   expect(verdictWith({})).toMatch(/succeeded\.$/);
   expect(verdictWith({ warning })).toMatch(/restored the data, but \/mnt\/b is local\.$/);

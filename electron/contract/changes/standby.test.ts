@@ -10,6 +10,6 @@ it.each([
   ['https://etcd1:2379/v3', true, null],
   ['unix:///run/etcd.sock', false, null],
   ['', false, null],
-])('reads the endpoint "%s"', (text, hasTlsFiles, endpoint) => {
+])('the etcd endpoint "%s" is normalized, or rejected if it is unsupported', (text, hasTlsFiles, endpoint) => {
   expect(parseEtcdEndpoint(text, { hasTlsFiles })).toBe(endpoint);
 });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { applyLabelsChange, labelOf, parseLabelList, formatLabels } from './labels.ts';
 
-it('reads labels in any case, and shows the site first', () => {
+it('labels are lowercased when parsed, and the site is shown first', () => {
   const labels = parseLabelList(' Feed=A,rack=R1  site=dc-1.east ');
   expect(typeof labels === 'string' ? labels : formatLabels({ labels })).toEqual([
     'site=dc-1.east',
@@ -21,9 +21,9 @@ it.for([
   'rack=a rack=b',
   `rack=${'x'.repeat(33)}`,
   nine,
-])('refuses the labels %s', (text) => expect(parseLabelList(text)).toBeTypeOf('string'));
+])('the invalid label list %s is refused', (text) => expect(parseLabelList(text)).toBeTypeOf('string'));
 
-it('changes only the labels that are named', () => {
+it('a label change affects only the labels that it names', () => {
   expect(applyLabelsChange({ rack: 'r1', site: 'a' }, { rack: null, feed: 'b' })).toEqual({ site: 'a', feed: 'b' });
   expect(applyLabelsChange({ rack: 'r1' }, { rack: null })).toBeUndefined();
   expect(labelOf({ labels: {} }, 'constructor')).toBeUndefined();

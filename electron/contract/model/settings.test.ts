@@ -33,7 +33,7 @@ test.for([
     '*.a.example,10.0.0.9,fd00::1,lb.example.com',
   ],
   ['tlsSans', 'none', null, 'none'],
-] as const)('%s: parses %j, and parses its own formatted value', ([name, text, value, shown]) => {
+] as const)('the setting %s parses %j, and parses its own formatted value', ([name, text, value, shown]) => {
   const change = parseSetting(name, text);
   expect(change).toStrictEqual({ [name]: value });
   expect(settingTexts[name].show(applySettingsChange({}, typeof change === 'string' ? {} : change))).toBe(shown);
@@ -44,7 +44,7 @@ test.for([
   ['periodic:90m', 'keep 90m'],
   ['revision:1000', 'keep 1000 revisions'],
   ['off', 'off'],
-] as const)('shows the compaction rule %s as %j in a form, and parses that', ([rule, plain]) => {
+] as const)('the compaction rule %s is shown as %j in a form, and parses back from that', ([rule, plain]) => {
   const change = parseSetting('autoCompaction', rule);
   const settings = applySettingsChange({}, typeof change === 'string' ? {} : change);
   expect(settingTexts.autoCompaction.showPlain?.(settings)).toBe(plain);
@@ -65,11 +65,11 @@ test.for([
     'tlsSans',
     ['', 'lb:2379', 'https://lb', '10.0.0.256', '010.0.0.1', '*.com', 'a.*.b', 'a..b', '-a', 'none,lb', 'büro.example'],
   ],
-] as const)('%s: refuses what is unclear or out of range', ([name, texts]) => {
+] as const)('the setting %s refuses ambiguous, malformed and out-of-range values', ([name, texts]) => {
   expect(texts.filter((text) => typeof parseSetting(name, text) !== 'string')).toEqual([]);
 });
 
-test('a refusal names the cause, or else the accepted values', () => {
+test("a refused setting's message names the cause, or else the accepted values", () => {
   expect(parseSetting('autoCompaction', '2 months')).toContain('months and years differ in length');
   expect(parseSetting('autoCompaction', 'Periodic:1M')).toContain('months or minutes');
   expect(parseSetting('quotaBytes', '16M')).toEqual({ quotaBytes: 16 * 2 ** 20 });
