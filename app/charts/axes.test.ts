@@ -17,16 +17,16 @@ it.each<[(number | null)[], ValueAxisOptions, number[]]>([
   [[1_000_000, 1_000_050], { isCounter: true }, [1_000_000, 1_000_025, 1_000_050]],
   [[30], { limit: { value: 50, text: '' } }, [0, 25, 50]],
   [[2], { limit: { value: 50, text: '' } }, [0, 1, 2]],
-])('has round ticks for %j under %j', (values, rules, ticks) => {
+])('the value axis has round ticks for the values %j with the options %j', (values, rules, ticks) => {
   expect(valueAxisProps({ ...rangeFor(values, rules), format: String }).ticks).toEqual(ticks);
 });
 
-it('names a spike instead of flattening the rest, but shows a lasting rise and a rare error', () => {
+it('the value axis clips and labels a single spike, but fits a lasting rise and a rare error', () => {
   expect(rangeFor([...times(99, 4), 800])).toEqual({ bottom: 0, top: 4, spike: { t: 99, value: 800 } });
   expect(rangeFor([...times(90, 4), ...times(10, 800)])).toMatchObject({ top: 800, spike: null });
   expect(rangeFor([...times(99, 0), 800])).toMatchObject({ top: 800, spike: null });
 });
 
-it('shows a spike whole in a large chart', () => {
+it('the value axis of a large chart extends to the top of a spike', () => {
   expect(rangeFor([...times(99, 4), 800], { showsSpikes: true })).toMatchObject({ top: 800, spike: null });
 });

@@ -10,12 +10,12 @@ it.each([
   [{ 'n/fsyncP99Ms': [null], 'n/decidedUpTo': [9] }, 'idle'],
   [{ 'n/fsyncP99Ms': [null], 'n/decidedUpTo': [null] }, 'unknown'],
   [{}, 'unknown'],
-])('says %j as %s', (series, words) => {
+])('a chart line with the samples %j shows its value as "%s"', (series, words) => {
   const [row] = columnsToSampleRows({ atUnixMs: [1], series });
   expect(formatLineValue(line, row, (value) => `${value} ms`)).toBe(words);
 });
 
-it('calls a node unknown only while it is a member', () => {
+it("a chart shows a node's missing value as unknown only while the node is a member", () => {
   const member = { ...line, joinedAtUnixMs: 2, leftAtUnixMs: 4 };
   const rows = columnsToSampleRows({ atUnixMs: [1, 3, 5], series: {} });
   expect(rows.map((row) => formatLineValue(member, row, String))).toEqual(['–', 'unknown', '–']);
@@ -27,6 +27,6 @@ it.each([
   ['7...', '7'],
   ['7.........8', 'unknown'],
   ['7.........', 'unknown'],
-])('reads the third second of %s as %s', (values, text) => {
+])('the value shown at the third second of the samples %s (a dot is a gap) is %s', (values, text) => {
   expect(formatNearestValue(line, { ...recorded({ [line.series]: values }), at: 2000 }, String)).toBe(text);
 });

@@ -4,7 +4,7 @@ import { ChartSubjectContext, ChartRecordingContext } from './chart-context.ts';
 import { DataGapMarks } from './gap-marks.tsx';
 import { recorded } from './recording-under-test.ts';
 
-it('tells a gap that is being filled from one that is unknown', () => {
+it('a gap in a chart is labelled as loading while it is being filled, and otherwise as unknown', () => {
   const gaps = [0, 5000].map((fromUnixMs) => ({ fromUnixMs, toUnixMs: fromUnixMs + 2000 }));
   const about = {
     subject: '',
@@ -25,7 +25,7 @@ it('tells a gap that is being filled from one that is unknown', () => {
   expect(html).toMatch(/>unknown<.*>loading…</);
 });
 
-it('marks nothing as unknown before the cluster existed', () => {
+it('a chart marks no gap as unknown before the cluster existed', () => {
   const render = (toUnixMs: number) =>
     renderToStaticMarkup(
       <ChartRecordingContext

@@ -11,7 +11,7 @@ it.each([
   ['1.1....1..', []],
   ['1........1', ['0-9']],
   ['........11........', ['0-8', '9-17']],
-])('hatches %s at %j', (a, gaps) => {
+])('a chart with the samples %s (a dot is a missing one) has the gaps %j', (a, gaps) => {
   expect(findDataGaps(recorded({ a }), (row) => seriesValueAt(row, 'a') !== null).map(seconds)).toEqual(gaps);
 });
 
@@ -21,12 +21,12 @@ it.each([
   ['11..22', '44..55', ['1 0-4', '2 4-5']],
   ['110011', '44..44', ['1 0-2', '0 2-4', '1 4-5']],
   ['0..........00', '.............', ['0 0-1', '0 11-12']],
-])('reads leaders %s with ballots %s as %j', (leader, ballot, reigns) => {
+])('the sampled leaders %s with the ballots %s give the leader terms %j', (leader, ballot, reigns) => {
   const { rows } = recorded({ 'c-1/leader': leader, 'c-1/ballot': ballot });
   expect(leaderTermsIn(rows, 'c-1').map((one) => `${one.value.leader} ${seconds(one)}`)).toEqual(reigns);
 });
 
-it("begins a young cluster's axis when it first worked, and keeps an old one's unknown time", () => {
+it("a new cluster's time axis starts at its first sample, while an old cluster's keeps the gap", () => {
   const recording = recorded({ a: '........111' });
   expect([2000, -86_400_000].map((createdAt) => seconds(trimBeforeCreation(recording, createdAt, 'a')))).toEqual([
     '8-10',

@@ -17,7 +17,7 @@ const others = [
   span('Replace node-3 of demo by a new node on its own host host-3', 82),
 ];
 
-it('names a fault and the incident that it causes', () => {
+it('the timeline labels a fault and a simultaneous incident in separate rows', () => {
   const placed = layoutTimelineSpans([span('Fault: slow disk', 50), span('Commits were slow', 50, 1)], axis, 1000);
   expect(placed.map(({ row, nameAt }) => [row, nameAt !== null])).toEqual([
     [0, true],
@@ -25,7 +25,7 @@ it('names a fault and the incident that it causes', () => {
   ]);
 });
 
-it('names an incident anywhere on the axis, and keeps each name inside the axis and off other spans', () => {
+it('the timeline labels an incident at any position, inside the axis and clear of other spans', () => {
   for (let at = 0; at <= 100; at++) {
     const incident = span('demo had no quorum', at, 2);
     const placed = layoutTimelineSpans([...others, incident], axis, 1000);
@@ -41,6 +41,6 @@ it('names an incident anywhere on the axis, and keeps each name inside the axis 
   }
 });
 
-it('omits a name that is wider than the axis', () => {
+it('the timeline omits a label that is wider than the axis', () => {
   expect(layoutTimelineSpans([span('node-2, node-3: no samples', 90)], axis, 100)).toMatchObject([{ nameAt: null }]);
 });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { timeZonePreference } from '../state/preferences.ts';
 import { positionOnAxis, formatTimeTick, timeAxisLabels, timeTicks } from './time-axis.ts';
 
-it('places few ticks at round times, and shows seconds only if needed', () => {
+it('the time axis has a few ticks at round times, and shows seconds only if needed', () => {
   timeZonePreference.choose('utc');
   const texts = (fromUnixMs: number, lengthMs: number) =>
     timeTicks({ fromUnixMs, toUnixMs: fromUnixMs + lengthMs }).map((tick, _, ticks) => formatTimeTick(tick, ticks));
@@ -15,12 +15,12 @@ it('places few ticks at round times, and shows seconds only if needed', () => {
   timeZonePreference.choose('local');
 });
 
-it('places times outside the axis at its end', () => {
+it('a span that begins before the time axis is clipped to the axis', () => {
   const axis = { fromUnixMs: 1000, toUnixMs: 2000 };
   expect(positionOnAxis({ fromUnixMs: 500, toUnixMs: 1250 }, axis)).toEqual({ left: '0%', width: '25%' });
 });
 
-it.each([240, 460, 1500])('keeps labels apart at every zoom on an axis of %i pixels', (widthPx) => {
+it.each([240, 460, 1500])('time labels do not overlap at any zoom on an axis of %i pixels', (widthPx) => {
   const fromUnixMs = Date.UTC(2026, 11, 25, 22, 58, 7);
   for (let lengthMs = 10_000; lengthMs < 400 * 86_400_000; lengthMs *= 1.3) {
     const labels = timeAxisLabels({ fromUnixMs, toUnixMs: fromUnixMs + lengthMs }, widthPx);

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { ActionConsequence } from '../../electron/contract/changes/actions.ts';
 import { ActionConsequenceView } from './consequence-view.tsx';
 
-it('says where to find the remedy of a refusal', () => {
+it("a refused action's preview says where in the console to find the remedy", () => {
   const availability = { working: 2, voters: 3, tolerates: 0, writable: true } as ActionConsequence['before'];
   const consequence: Partial<ActionConsequence> = {
     refusals: ['node-2 does not run.'],

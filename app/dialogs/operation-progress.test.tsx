@@ -14,15 +14,15 @@ function failedWith(outcome: string): string {
   return renderToStaticMarkup(<OperationProgress operation={{ ...operation, steps: [] }} />);
 }
 
-it('does not repeat the message of the failure as the outcome', () => {
+it('a failed operation does not repeat its failure message as the outcome', () => {
   expect(failedWith(message).split(message)).toHaveLength(2);
 });
 
-it('shows an outcome that says more than the failure', () => {
+it('a failed operation shows its outcome if that differs from the failure message', () => {
   expect(failedWith('One host was changed.')).toContain('One host was changed.');
 });
 
-it("keeps the lines of a node's log apart, in the failure and in its step", () => {
+it("a failed operation keeps the line breaks of a node's log, in the failure and in its step", () => {
   const lines = 'did not start\nthe port is in use';
   const failure = { message: lines, nextStep: 'Try again.', exitCode: null, stderr: null } as Failure;
   const step = { host: 'db1', step: 'Start', state: 'failed', detail: lines, failure } as Operation['steps'][number];
@@ -31,7 +31,7 @@ it("keeps the lines of a node's log apart, in the failure and in its step", () =
   expect(html.match(/whitespace-pre-line[^>]*>did not start\n/g)).toHaveLength(2);
 });
 
-describe('operationProgressRatio', () => {
+describe("an operation's progress bar", () => {
   function ratioAt(operationId: string, [done, known]: readonly [number, number], state = 'running'): number {
     const steps = Array.from({ length: known }, (_, at) => ({
       state: at < done ? 'succeeded' : 'pending',
@@ -40,7 +40,7 @@ describe('operationProgressRatio', () => {
     return operationProgressRatio({ operationId, kind: 'membersChange', state, steps } as Operation);
   }
 
-  it('moves on with each step when more steps become known, and is full only at the end', () => {
+  it('advances with each step even when more steps are added, and is full only at the end', () => {
     const times = [
       [1, 2],
       [2, 2],
@@ -53,7 +53,7 @@ describe('operationProgressRatio', () => {
     expect(ratios.at(-1)).toBe(1);
   });
 
-  it('stays where it is when a step runs again, or an older state arrives late', () => {
+  it('does not move back when a step runs again, or an older state arrives late', () => {
     const ratio = ratioAt('o-2', [3, 4]);
     expect(ratioAt('o-2', [2, 4])).toBe(ratio);
   });

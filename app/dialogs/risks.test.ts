@@ -27,7 +27,7 @@ it.each(riskKinds.filter((kind) => kind !== 'interruption'))(
   },
 );
 
-it('an interruption is accepted with a red button that says so', () => {
+it('the risk of an interruption needs no checkbox, but turns the button red and changes its label', () => {
   const risks = [riskOf('interruption')];
   expect(mayRun(risks, nothing)).toBe(true);
   expect(acceptedRisks(risks, nothing)).toEqual(risks);

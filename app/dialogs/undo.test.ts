@@ -14,7 +14,7 @@ const cluster = {
   ],
 } as unknown as ClusterView;
 
-it('starts a stopped node again, unless it runs already or was not stopped', () => {
+it('undoing a node stop starts the node, unless it already runs or the stop failed', () => {
   expect(undoActionFor(operation({ kind: 'nodeStop' }), cluster)?.action).toEqual({
     kind: 'nodeStart',
     clusterId: 'c-1',
@@ -25,7 +25,7 @@ it('starts a stopped node again, unless it runs already or was not stopped', () 
   expect(undoActionFor(operation({ kind: 'nodeStop' }), running)).toBeNull();
 });
 
-it('heals the fault that was injected, not an older one', () => {
+it('undoing a fault injection heals that fault, not an older one', () => {
   expect(undoActionFor(operation({ kind: 'faultInject' }), cluster)?.action).toMatchObject({
     kind: 'heal',
     faultId: 'f-new',
@@ -33,7 +33,7 @@ it('heals the fault that was injected, not an older one', () => {
   expect(undoActionFor(operation({ kind: 'faultInject', startedAtUnixMs: 130 }), cluster)).toBeNull();
 });
 
-it('moves the leader back while the new one still leads', () => {
+it('undoing a failover moves the leadership back only while the new leader still leads', () => {
   expect(undoActionFor(operation({ kind: 'failover' }), cluster)).toBeNull();
   rememberLeaderForUndo('o-1', 'n-1');
   expect(undoActionFor(operation({ kind: 'failover' }), cluster)?.action).toMatchObject({

@@ -33,7 +33,7 @@ async function openFeed(page: (request: JournalPageRequest) => Promise<JournalBa
   return feed;
 }
 
-it('loads later lines without a gap after a jump, and reaches the end only if that is certain', async () => {
+it('the log feed loads later lines without a gap, and reaches the end only if every source answers', async () => {
   let problem: string | null = null;
   const feed = await openFeed(async ({ from, take }) => {
     const at = Number(from.positions['n-1'] ?? from.atUnixMs);
@@ -53,7 +53,7 @@ it('loads later lines without a gap after a jump, and reaches the end only if th
   expect(shown()).toEqual([2899, 4999, false]);
 });
 
-it('drops an answer after a newer request or after following the end', async () => {
+it('the log feed drops a late page after a newer request or a return to the live end', async () => {
   const answers: (() => void)[] = [];
   const feed = await openFeed(
     ({ from, take }) =>

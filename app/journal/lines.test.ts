@@ -21,7 +21,7 @@ const line = (sourceId: string, atUnixMs: number, text = 'said', level = 30): Jo
 });
 const times = (lines: readonly JournalLine[]) => lines.map(({ atUnixMs }) => atUnixMs);
 
-it('inserts late lines by time, and limits the number of lines', () => {
+it('the log view inserts late lines in time order, and limits the number of lines', () => {
   const before = [1, 4, 6, 9].map((at) => line('a', at));
   expect(times(appendJournalLines(before, [line('b', 5), line('b', 7), line('b', 10)]))).toEqual([
     1, 4, 5, 6, 7, 9, 10,
@@ -31,7 +31,7 @@ it('inserts late lines by time, and limits the number of lines', () => {
   expect(times(appendJournalLines(many, [line('a', MAX_JOURNAL_LINES)])).at(0)).toBe(1);
 });
 
-it('shows once where lines were left out, before the next line', () => {
+it("the log view shows the number of skipped lines once, before the source's next line", () => {
   const { leftOut: _none, ...entry } = line('a', 1);
   const source = { answeredAtUnixMs: 1, problem: null, note: null, clockOffsetMs: 0 };
   const batch: JournalBatch = {
@@ -44,14 +44,14 @@ it('shows once where lines were left out, before the next line', () => {
   expect(journalLinesOfBatch(batch).map(({ leftOut }) => leftOut)).toEqual([7, 0, 0, 0]);
 });
 
-it('gives the place to continue from for each source', () => {
+it("the log view's cursors have the first and the last position of each source", () => {
   const lines = [line('a', 1), line('b', 2), line('a', 3)];
   expect(firstLineCursor(lines)).toEqual({ atUnixMs: 1, positions: { a: '1', b: '2' } });
   expect(lastLineCursor(lines)).toEqual({ atUnixMs: 3, positions: { a: '3', b: '2' } });
   expect(lastLineCursor([])).toBeNull();
 });
 
-it('filters by words, excluded words, level and source', () => {
+it('the log view filters by words, excluded words, level and source', () => {
   const lines = [line('a', 1, 'Disk full', 50), line('a', 2, 'disk slow', 40), line('b', 3, 'elected')];
   const filtered = (text: string, level = 0, hidden: string[] = []) =>
     times(filterJournalLines(lines, { text, level, hidden: new Set(hidden) }));

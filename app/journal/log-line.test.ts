@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { parseNodeLogLine } from './log-line.ts';
 
-it('reads the message and the other fields of a record', () => {
+it("a node's JSON log line is parsed into its message and its other fields", () => {
   const raw =
     '{"level":30,"time":"2026-11-23T13:23:38.672Z","nodeId":"n-j206o2nq","node":"node-3","event":"electionStarted","sequence":3,"ballot":1027,"memberSlot":null,"msg":"started an election"}';
   expect(parseNodeLogLine(raw)).toEqual({
@@ -13,11 +13,11 @@ it('reads the message and the other fields of a record', () => {
   });
 });
 
-it('shows the message of an error without its stack', () => {
+it("an error in a node's log line is shown by its message, without its stack", () => {
   const raw = '{"level":50,"time":1,"err":{"type":"Error","message":"disk full","stack":"…"},"msg":"stalled"}';
   expect(parseNodeLogLine(raw)?.fields).toEqual([['err', 'disk full']]);
 });
 
-it.each(['Killed', '{"level":30', '{"a":1}', ''])('leaves %j as it is', (raw) => {
+it.each(['Killed', '{"level":30', '{"a":1}', ''])("the line %j is not parsed as a node's log record", (raw) => {
   expect(parseNodeLogLine(raw)).toBeNull();
 });

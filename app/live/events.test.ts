@@ -13,7 +13,7 @@ const event = (eventId: number, atUnixMs: number): TimelineEvent => ({
   text: 't',
 });
 
-it('sorts the newest first, without duplicates, up to the limit', () => {
+it('merged timeline events are sorted newest first, without duplicates, up to the limit', () => {
   const before = mergeTimelineEvents([], [event(1, 10), event(2, 20)], 3);
   const after = mergeTimelineEvents(before, [event(2, 20), event(3, 15), event(4, 20)], 3);
   expect(after.map((each) => each.eventId)).toEqual([4, 2, 3]);

@@ -17,12 +17,12 @@ const fault = (state: FaultView['state'], endedAtUnixMs: number | null = null): 
 });
 const recorded = { kind: 'partition' as const, nodeIds: [], title: 'a | b', fromUnixMs: 1000, toUnixMs: null };
 
-it('leaves the end open while a fault may be active, and omits faults that were not injected', () => {
+it("a fault's period stays open while it may be active, and a fault that was not injected has none", () => {
   expect(mergeFaultPeriods([fault('unknown')], [])).toMatchObject([{ fromUnixMs: 1000, toUnixMs: null }]);
   expect(mergeFaultPeriods([fault('notInjected', 1000)], [])).toEqual([]);
 });
 
-it('lists each fault once, with its end from the fleet, which is newer', () => {
+it('a fault that is both live and recorded has one period, with the end time from the live data', () => {
   const periods = mergeFaultPeriods(
     [fault('healed', 9000)],
     [

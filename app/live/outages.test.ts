@@ -8,7 +8,7 @@ type Level = ClusterView['health']['level'];
 const snapshot = (level: Level, atUnixMs: number, diagnoses = [{ kind: 'notReporting' }]) =>
   ({ atUnixMs, clusters: [{ clusterId: 'c-1', health: { level }, diagnoses }] }) as unknown as FleetSnapshot;
 
-it('knows the beginning of an outage only if it saw it', () => {
+it("an outage's start time counts as known only if the console saw the cluster working before", () => {
   const fine = updateOutages(new Map(), snapshot('ok', 100));
   const out = updateOutages(fine, snapshot('bad', 200));
   expect(out.get('c-1')).toEqual({ sinceUnixMs: 200, isStartKnown: true });
@@ -18,13 +18,13 @@ it('knows the beginning of an outage only if it saw it', () => {
   expect(updateOutages(new Map(), snapshot('bad', 500)).get('c-1')).toEqual({ sinceUnixMs: 500, isStartKnown: false });
 });
 
-it('takes the beginning from the incident', () => {
+it('an outage takes its start time from its incident, if there is one', () => {
   const found = { sinceUnixMs: 500, isStartKnown: false };
   expect(withIncidentStart(found, undefined)).toEqual(found);
   expect(withIncidentStart(found, 200)).toEqual({ sinceUnixMs: 200, isStartKnown: true });
 });
 
-it('counts silence as an outage, except right after the engine started', () => {
+it('nodes that do not report count as an outage, except right after the engine has started', () => {
   expect(updateOutages(new Map(), snapshot('unknown', 100, [])).get('c-1')).toBeNull();
   const unreachable = snapshot('unknown', 100);
   expect(updateOutages(new Map(), unreachable).get('c-1')).not.toBeNull();

@@ -2,7 +2,7 @@ import { getEventListeners } from 'node:events';
 import { expect, it } from 'vitest';
 import { abortableDelay } from './pause.ts';
 
-it('ends after its time or by the signal, and removes its listener', async () => {
+it('abortableDelay ends after its time or on abort, and removes its listener', async () => {
   const stop = new AbortController();
   expect(await abortableDelay(1, stop.signal)).toBe(true);
   expect(getEventListeners(stop.signal, 'abort')).toEqual([]);

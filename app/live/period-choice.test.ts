@@ -12,7 +12,7 @@ import {
 const NOW = Date.UTC(2026, 11, 17, 23, 0, 0);
 const hour = { fromUnixMs: NOW - 3_600_000, toUnixMs: NOW };
 
-it('parses every range that it formats', () => {
+it('every chart period survives formatting as a URL query and parsing', () => {
   for (const { value } of recentPeriodPresets) {
     const choice = { kind: 'latest', lengthMs: value } as const;
     expect(parsePeriodChoice(formatPeriodChoice(choice))).toEqual(choice);
@@ -22,19 +22,19 @@ it('parses every range that it formats', () => {
 });
 
 it.each(['', 'last=7y', 'from=yesterday&to=now', 'from=2026-12-17T23:00:00Z', 'from=2026-12-18&to=2026-12-17'])(
-  'takes %j for the usual range',
+  'the invalid or empty query %j gives the default chart period',
   (query) => {
     expect(parsePeriodChoice(query)).toEqual(defaultPeriodChoice);
   },
 );
 
-it('zooms around a moment, which keeps its place on the axis', () => {
+it('zooming around a time keeps that time at the same position on the axis', () => {
   const around = NOW - 900_000;
   const closer = zoomPeriod(hour, { factor: 0.5, nowUnixMs: NOW, around });
   expect(closer).toEqual({ kind: 'fixed', fromUnixMs: NOW - 2_250_000, toUnixMs: NOW - 450_000 });
 });
 
-it('never shows less than ten seconds, more than the kept history, or the future', () => {
+it('a chart period covers at least ten seconds, at most the kept history, and never the future', () => {
   expect(fixedPeriodChoice({ fromUnixMs: NOW, toUnixMs: NOW + 2000 })).toEqual({
     kind: 'fixed',
     fromUnixMs: NOW - 4000,

@@ -17,7 +17,7 @@ const batchOf = (reset: boolean, atUnixMs: number[], column: (number | null)[], 
   series: { [key]: column },
 });
 
-describe('applySeriesBatch', () => {
+describe('adding a batch of samples to a live chart', () => {
   it('replaces on reset and appends otherwise', () => {
     const first = applySeriesBatch(
       columnsToSampleRows({ atUnixMs: [1], series: {} }),
@@ -63,19 +63,19 @@ describe('applySeriesBatch', () => {
     ['c-1/leader', [1, 0, 3], 0],
     ['c-1/leader', [1, 1, 3], 3],
     ['c-1/failedCallsPerSecond', [0, 40, 0], 40],
-  ])('merges %s %j into %i', (key, column, kept) => {
+  ])('merges the %s samples %j into one row with the value %i', (key, column, kept) => {
     const rows = applySeriesBatch([], batchOf(false, [6000, 7000, 8000], column, key), 3_600_000);
     expect(rows.map((row) => seriesValueAt(row, key))).toEqual([kept]);
   });
 
-  it('keeps unknown as unknown', () => {
+  it('keeps an unknown value as null', () => {
     const [row] = applySeriesBatch([], batchOf(true, [1000], [null]), WINDOW_MS);
     expect([row?.t, seriesValueAt(row, 'n-1/commitP99Ms')]).toEqual([1000, null]);
   });
 });
 
 describe('groupIntoValuePeriods', () => {
-  it('joins equal neighbours without gaps', () => {
+  it('joins consecutive equal values into periods with no gaps between them', () => {
     const rows = applySeriesBatch(
       [],
       batchOf(true, [1000, 2000, 3000, 4000, 5000], [1, 1, null, 2, 2], 'c/leader'),
@@ -100,7 +100,7 @@ describe('sampleRowAt', () => {
     [3100, 4000],
     [9999, 4000],
     [null, 4000],
-  ])('finds the nearest to %s at %s', (wanted, found) => {
+  ])('returns the nearest row to the time %s, which is at %s', (wanted, found) => {
     expect(sampleRowAt(rows, wanted)?.t).toBe(found);
   });
 

@@ -32,7 +32,7 @@ afterEach(() => {
   goToRoute.mockClear();
 });
 
-it('opens the trial once, also if its setup failed and was continued', () => {
+it('the console opens the trial cluster once it is ready, even if its setup failed and was resumed', () => {
   isTrialClusterAwaited.set(true);
   show('provisioning', 'running');
   show('incomplete', 'failed');
@@ -44,7 +44,7 @@ it('opens the trial once, also if its setup failed and was continued', () => {
   expect(goToRoute.mock.calls).toEqual([[{ screen: 'cluster', clusterId: 'c-1', tab: 'overview' }]]);
 });
 
-it('puts no load on a cluster that was not asked for as a trial', () => {
+it('the console puts no trial load on a cluster that was not requested as a trial', () => {
   show('provisioned', 'succeeded');
   isTrialClusterAwaited.set(true);
   show('provisioned', 'succeeded', 'operator');

@@ -4,7 +4,7 @@ import { countFailuresAfter } from './results.ts';
 
 const operation = (endedAtUnixMs: number | null, state: Operation['state']) => ({ endedAtUnixMs, state }) as Operation;
 
-it('counts what has not succeeded since the operator last looked', () => {
+it('the failure count includes failed and unknown operations since the user last looked', () => {
   const since = [
     operation(null, 'running'),
     operation(9, 'succeeded'),

@@ -32,7 +32,7 @@ it.each([
   ['viewer', []],
   ['operator', ['restart']],
   ['admin', ['restart', 'proxy', 'rotate']],
-] as const)('shows a %s only the buttons of these dialogs: %j', async (role, shown) => {
+] as const)('a %s sees the buttons of only these dialogs: %j', async (role, shown) => {
   await signIn(role);
   const buttons = (['restart', 'proxy', 'rotate'] as const).map((dialog) => (
     <ClusterDialogButton key={dialog} dialog={dialog} clusterId="c-1">
@@ -42,7 +42,7 @@ it.each([
   expect(buttonsIn(buttons)).toEqual(shown);
 });
 
-it('keeps a remedy that the role lacks as advice, and names the role', async () => {
+it('a remedy that needs a higher role is shown as advice that names the role, not as a button', async () => {
   await signIn('operator');
   const kinds = ['startNode', 'replaceNode'] as const;
   const remedies = kinds.map((kind) => ({ kind, node: 'node-1', cluster: 'orders' }));
@@ -52,14 +52,14 @@ it('keeps a remedy that the role lacks as advice, and names the role', async () 
   expect(markupOf(remedyHints(remedies))).toContain('replace a node (with the admin role)');
 });
 
-it("asks the contract about a change's input", async () => {
+it("whether an operator is offered a change depends on the change's input", async () => {
   await signIn('operator');
   expect((['silence', 'add'] as const).map((kind) => isAllowed(needOfAlertChange(kind)))).toEqual([true, false]);
   const reboot = { kind: 'hostReboot' as const, hostIds: ['h-1'], forMs: 60_000 };
   expect([isAllowed(reboot), isAllowed({ ...reboot, command: 'true' })]).toEqual([true, false]);
 });
 
-it('offers an operator no optional risk that needs an admin, but still shows a certain one', async () => {
+it("an operator's preview hides an optional risk that needs an admin, but shows a certain risk", async () => {
   const certain = { kind: 'outage', subject: 'orders', text: '' } as const;
   const preview = { risks: [certain, { ...certain, kind: 'loss', isPossible: true }] } as ChangePreview;
   expect(withoutForbiddenOptions(preview)).toEqual(preview);
@@ -71,7 +71,7 @@ it.each([
   ['viewer', []],
   ['operator', ['Data of orders', 'Logs of db-1', 'nodeRestart', 'Restart all nodes of orders']],
   ['admin', null],
-] as const)("lists in a %s's palette only what the role may do", async (role, shown) => {
+] as const)("a %s's command palette lists only what that role may do", async (role, shown) => {
   await signIn(role);
   const offers = ['nodeRestart', 'nodeKill'].map((kind) => ({ title: kind, request: { kind } }) as ChangeOffer);
   const fleet = { clusters: [cluster], hosts: [{ hostId: 'h-1', name: 'db-1' } as HostView] };
@@ -91,7 +91,7 @@ it.each([
   expect(titles).toContain('Charts of orders');
 });
 
-it('hides from a viewer the tabs with keys and logs', async () => {
+it('a viewer does not see the tabs with keys, logs and access control', async () => {
   await signIn('viewer');
   expect(clusterTabs.filter((tab) => !allowedClusterTabs().includes(tab))).toEqual([
     'log',
@@ -101,7 +101,7 @@ it('hides from a viewer the tabs with keys and logs', async () => {
   ]);
 });
 
-it('shows who is signed in, but nothing to the owner or in the desktop application', async () => {
+it('the console shows who is signed in, except to the owner and in the desktop application', async () => {
   expect(markupOf(<SignedIn />)).toBe('');
   await setPerson({ name: 'ops@laptop', role: 'admin', isOwner: true });
   expect(markupOf(<SignedIn />)).toBe('');

@@ -32,14 +32,14 @@ afterEach(() => {
   vi.unstubAllGlobals();
 });
 
-it('says that the connection was lost during a call', async () => {
+it('a call in flight fails with a clear message when the connection to the engine is lost', async () => {
   const failed = engineCalls.drills.delete.call({ name: 'mine' }).catch((error: unknown) => error);
   await vi.advanceTimersByTimeAsync(100);
   await happens('close');
   expect(String(await failed)).toMatch(/lost the connection to its engine during this request/);
 });
 
-it('asks the questions that failed again when the engine is back, and no others', async () => {
+it('only the failed queries are retried when the engine reconnects', async () => {
   const failing = vi.fn<() => Promise<number>>().mockRejectedValue(new Error('no connection'));
   const answered = vi.fn<() => Promise<number>>().mockResolvedValue(1);
   await happens('close');

@@ -24,7 +24,7 @@ afterEach(() => {
   vi.unstubAllGlobals();
 });
 
-it('calls a connected engine silent while it sends nothing', () => {
+it('the engine connection is marked silent after 3 s without a heartbeat, and online at the next', () => {
   keepEngineConnected();
   StandInSocket.last.dispatchEvent(new Event('open'));
   for (let second = 0; second < 5; second += 1) {
@@ -43,7 +43,7 @@ it('calls a connected engine silent while it sends nothing', () => {
   expect(engineConnectionStore.get().state).toBe('lost');
 });
 
-it('replaces a socket that receives nothing for two minutes, although nothing closes it', () => {
+it('an engine socket that receives nothing for two minutes is replaced, although it is still open', () => {
   keepEngineConnected();
   const first = StandInSocket.last;
   first.dispatchEvent(new Event('open'));

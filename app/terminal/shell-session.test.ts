@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { engineConnectionStore, type EngineClient } from '../state/connection.ts';
 import { runShell } from './shell-session.ts';
 
-it('sends a long paste in pieces without cutting a character', async () => {
+it('the terminal sends a long paste in chunks without splitting a character', async () => {
   const pasted = `x${'🙂'.repeat(20_000)}`;
   const sent: string[] = [];
   await new Promise<void>((resolve) => {

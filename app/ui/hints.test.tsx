@@ -2,7 +2,7 @@ import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
 import { remedyHints } from './hints.tsx';
 
-it('links once to the page of a remedy', () => {
+it('several remedies on the same page give one link to that page', () => {
   const hints = remedyHints([
     { kind: 'showPlan', cluster: 'shop' },
     { kind: 'applyPlan', cluster: 'shop' },
@@ -12,7 +12,7 @@ it('links once to the page of a remedy', () => {
   expect(renderToStaticMarkup(hints)).toContain('href="#/cluster/shop/settings">Settings › General</a>.');
 });
 
-it('sets the command as code if the window has no form for a remedy', () => {
+it('a remedy that the console has no form for is shown as a command', () => {
   expect(renderToStaticMarkup(remedyHints([{ kind: 'setPrometheus' }]))).toContain(
     '>synod history prometheus URL</code>',
   );

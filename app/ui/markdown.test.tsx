@@ -2,7 +2,7 @@ import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { Markdown } from './markdown.tsx';
 
-it('renders lists and tables without a warning of React', () => {
+it('Markdown lists and tables render without a React warning', () => {
   const warn = vi.spyOn(console, 'error').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   const text = '## How\n\n- **one**\n- `two`\n\n| a | b |\n|---|---|\n| c | d |\n';

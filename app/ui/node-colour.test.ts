@@ -44,20 +44,20 @@ const perceived = (sight: Matrix, colour: Triple) => {
   return times(toOklab, times(toCones, seen).map(Math.cbrt) as unknown as Triple);
 };
 
-describe.each(['light', 'dark'] as const)('in the %s theme', (theme) => {
+describe.each(['light', 'dark'] as const)('the node colours in the %s theme', (theme) => {
   const nodes = Array.from({ length: 9 }, (_, at) => colourOf(`n${at + 1}`, theme));
 
-  it.each(Object.entries(sights))('all nine stay apart with %s, and the first seven well', (_, sight) => {
+  it.each(Object.entries(sights))('are distinguishable with %s, the first seven by a wide margin', (_, sight) => {
     expect(closest(nodes, sight)).toBeGreaterThan(0.06);
     expect(closest(nodes.slice(0, 7), sight)).toBeGreaterThan(0.11);
   });
 
-  it('none has the hue of a colour that means trouble', () => {
+  it('differ in hue from the colours for warnings, errors and faults', () => {
     for (const trouble of ['warn', 'bad', 'fault'])
       for (const node of nodes) expect(degreesBetween(node, colourOf(trouble, theme))).toBeGreaterThan(40);
   });
 
-  it('have the contrast that WCAG asks of a line on a panel, and of text on them', () => {
+  it('meet WCAG contrast as lines on a panel and as backgrounds for text', () => {
     for (const node of nodes) {
       const [lightness] = perceived(sights['full colour vision'] as Matrix, node);
       expect(contrast(node, colourOf('panel', theme))).toBeGreaterThan(3);
@@ -66,7 +66,7 @@ describe.each(['light', 'dark'] as const)('in the %s theme', (theme) => {
   });
 });
 
-it('detects colours that differ only in red and green', () => {
+it('the colour distance check detects two colours that differ only in red and green', () => {
   const [red, green] = ['#c4442b', '#6b7a12'].map(linear) as [Triple, Triple];
   expect(closest([red, green], sights['full colour vision'] as Matrix)).toBeGreaterThan(0.1);
   expect(closest([red, green], sights['deuteranopia'] as Matrix)).toBeLessThan(0.06);

@@ -10,7 +10,7 @@ function Form({ port }: { port: string }) {
   return `${form.order}, ${form.field('port').problem}`;
 }
 
-it('has no order while a field is rejected', () => {
+it('a form yields no value to submit while a field is rejected', () => {
   expect(renderToStaticMarkup(<Form port="22" />)).toBe('22, undefined');
   expect(renderToStaticMarkup(<Form port="0" />)).toBe('null, not a port');
 });
@@ -20,6 +20,6 @@ function Login() {
   return `${form.order}|${form.field('user').value}`;
 }
 
-it('trims what it parses, but neither a verbatim field nor what is being typed', () => {
+it('a form trims submitted values, but neither a password nor the text that is being typed', () => {
   expect(renderToStaticMarkup(<Login />)).toBe('ops| a | ops ');
 });

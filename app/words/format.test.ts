@@ -30,11 +30,11 @@ describe('formatting', () => {
     [formatSignedDuration(3_140), '+3.1 s'],
     [pluralizeWithCommas(1, 'node'), '1 node'],
     [pluralizeWithCommas(3, 'node'), '3 nodes'],
-  ])('%s', (found, wanted) => {
+  ])('gives "%s" for a count, a duration or an age', (found, wanted) => {
     expect(found).toBe(wanted);
   });
 
-  it('shows 00:00 only when no time is left', () => {
+  it('shows a countdown as 00:00 only when no time is left', () => {
     expect(formatCountdown(40_001)).toBe('00:41');
     expect(formatCountdown(1)).toBe('00:01');
     expect(formatCountdown(0)).toBe('00:00');

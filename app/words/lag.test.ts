@@ -6,6 +6,6 @@ it.each([
   [{ slot: 9, lagSlots: 0 }, 'leader', 'in sync'],
   [{ slot: 9, lagSlots: 60 }, 'minority', '60 behind'],
   [{ slot: 9, lagSlots: 0 }, 'minority', null],
-] as const)('%j as %s reads "%s"', (position, condition, words) => {
+] as const)('the lag of a node at %j in the condition %s is shown as "%s"', (position, condition, words) => {
   expect(describeLag({ position, condition })).toBe(words);
 });

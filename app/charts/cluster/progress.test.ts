@@ -23,7 +23,7 @@ function progress(a: (second: number) => number, b: (second: number) => number |
   };
 }
 
-it('shows no node ahead because it was sampled later', () => {
+it('the progress chart shows no lag between nodes that were only sampled at different times', () => {
   expect(
     progress(
       (at) => at * 100,
@@ -32,7 +32,7 @@ it('shows no node ahead because it was sampled later', () => {
   ).toEqual({ last: [2900, 2900], notes: [] });
 });
 
-it('names a node that is 50 slots behind on a log of a million', () => {
+it('the progress chart marks a node that is 50 slots behind in a log of a million', () => {
   expect(
     progress(
       () => 1e6,
@@ -41,7 +41,7 @@ it('names a node that is 50 slots behind on a log of a million', () => {
   ).toEqual(['0 b: 50 slots behind']);
 });
 
-it('names a steady lag of less than two seconds', () => {
+it('the progress chart marks a steady lag of less than two seconds', () => {
   expect(
     progress(
       (at) => 1e6 + at * 30,
@@ -50,12 +50,12 @@ it('names a steady lag of less than two seconds', () => {
   ).toEqual(['5 b: 50 slots behind']);
 });
 
-it('keeps a lag through a row that has only the sample of the lagging node', () => {
+it('the progress chart keeps one lag span across a second in which only the lagging node reports', () => {
   const ahead = (at: number) => (at === 20 ? null : 100);
   expect(progress(() => 50, ahead).notes).toEqual(['0 a: 50 slots behind']);
 });
 
-it('dates a lag from when the node stood still', () => {
+it('the progress chart dates a lag from when the node stopped advancing', () => {
   expect(
     progress(
       (at) => at,
@@ -64,7 +64,7 @@ it('dates a lag from when the node stood still', () => {
   ).toEqual(['11 b: up to 10 slots behind']);
 });
 
-it('takes a restore for no lag, and a silent node for no lag either', () => {
+it('the progress chart reports neither a restore nor a node without samples as lag', () => {
   expect(
     progress(
       (at) => at % 20,
@@ -79,7 +79,7 @@ it('takes a restore for no lag, and a silent node for no lag either', () => {
   ).toEqual(['10 b: no samples']);
 });
 
-it('draws a host once while it has two members, in the colour of the member at each time', () => {
+it('a host that has had two members gets one chart line, in the colour of the member at each time', () => {
   const members = [1, 4].map((memberSlot) => ({
     memberSlot,
     nodeId: `n-${memberSlot}`,
@@ -102,7 +102,7 @@ it('draws a host once while it has two members, in the colour of the member at e
   ]);
 });
 
-it('names all nodes that are silent together', () => {
+it('the progress chart names all nodes that lack samples at the same time in one span', () => {
   const columns = {
     'a/decidedUpTo': '11.........11',
     'b/decidedUpTo': '111........11',

@@ -4,7 +4,7 @@ import { chartToCsv, chartExportFileName } from './csv.ts';
 
 const line = { colour: 'red', group: 1 };
 
-it('names series with their units, uses UTC, and leaves unknown values empty', () => {
+it("a chart's CSV names series with their units, uses UTC, and leaves unknown values empty", () => {
   const lines = [
     { ...line, series: 'a', name: 'node-1', part: 'p99' },
     { ...line, series: 'b', name: '/srv/"a", b' },
@@ -16,7 +16,7 @@ it('names series with their units, uses UTC, and leaves unknown values empty', (
   );
 });
 
-it('names files after subject, chart and start time', () => {
+it("a chart's export file is named after the subject, the chart and the start time", () => {
   const recording = { rows: [], fromUnixMs: Date.UTC(2026, 11, 17, 23, 51), toUnixMs: 0, notice: null };
   expect(chartExportFileName('orders-eu', { title: 'Commit latency', recording }, 'csv')).toBe(
     'orders-eu-commit-latency-2026-12-17T235100Z.csv',

@@ -20,7 +20,7 @@ const entry: AuditEntry = auditEntrySchema.parse({
   ],
 });
 
-it('quotes cells where needed, and disarms spreadsheet formulas', () => {
+it('the audit CSV quotes cells where needed, and escapes spreadsheet formulas', () => {
   expect(auditCsv([entry]).split('\r\n')).toEqual([
     '\ufeffstartedAt,endedAt,who,what,kind,cluster,host,result,outcome,why,operationId,commands',
     `1970-01-01T00:00:00.000Z,,ops@laptop,"Restart orders, ""gently""",clusterRestart,orders,,unknown,,"'=HYPERLINK(""x"")",o-ab12cd34,"db1: a\ndb2: b"`,
@@ -29,13 +29,13 @@ it('quotes cells where needed, and disarms spreadsheet formulas', () => {
 });
 
 it.each(['x;=1+1', 'x; +1', 'x;"=1"', 'x\t@a', 'x\n-1', '\t=1'])(
-  'begins no cell of %j with a formula, whatever separates the cells',
+  'the audit CSV of the text %j has no cell that starts a formula, with any separator',
   (why) => {
     const cells = auditCsv([{ ...entry, why }]).split(/[,;\t\r\n]/);
     expect(cells.filter((cell) => /^[ "]*[=+\-@]/.test(cell))).toEqual([]);
   },
 );
 
-it('uses ISO dates in JSON, and null for an unknown end', () => {
+it('the audit JSON has ISO dates, and null for an unknown end time', () => {
   expect(JSON.parse(auditJson([entry]))).toMatchObject([{ startedAt: '1970-01-01T00:00:00.000Z', endedAt: null }]);
 });

@@ -17,12 +17,12 @@ const entry = {
   commands: [],
 } as unknown as AuditEntry;
 
-it("keeps the lines of a node's log apart, in the row and in its details", () => {
+it("an audit entry keeps the line breaks of a node's log, in its row and in its details", () => {
   const kept = /whitespace-pre-line[^>]*>did not start\n/;
   expect(renderToStaticMarkup(<AuditTable entries={[entry]} />)).toMatch(kept);
   expect(renderToStaticMarkup(<AuditDetails entry={entry} />)).toMatch(kept);
 });
 
-it('puts the name of a step on the same line as its detail', () => {
+it("an audit entry's details align a step's name with the first line of its text", () => {
   expect(renderToStaticMarkup(<AuditDetails entry={entry} />)).toMatch(/inline-flex[^>]*align-top/);
 });

@@ -9,29 +9,29 @@ function buttonsFor(remedies: readonly Remedy[], also: object = {}): string[] {
   return recommendedActionFor(cluster as unknown as ClusterView).actions.map(({ label }) => label);
 }
 
-it('starts stopped nodes with one button', () => {
+it('the recommended action starts all stopped nodes with one button', () => {
   const start = (node: string): Remedy => ({ kind: 'startNode', node });
   expect(buttonsFor([start('node-2'), start('node-3')])).toEqual(['Start node-2 and node-3…']);
   expect(buttonsFor([{ kind: 'applyPlan' }, start('node-2')])).toEqual(['Review the plan…', 'Start node-2…']);
 });
 
-it.each(['stopped', 'alarm'])('leaves the advice to the button only for stopped nodes: %s', (kind) => {
+it.each(['stopped', 'alarm'])('a start button replaces the advice text only for a stopped node: %s', (kind) => {
   const wayOut = { nextStep: 'Advice.', remedies: [{ kind: 'startNode', node: 'node-1' }] };
   const cluster = { nodes: [], faults: [], health: {}, diagnoses: [{ kind }], wayOut } as unknown as ClusterView;
   expect(recommendedActionFor(cluster).nextStep).toBe(kind === 'stopped' ? null : 'Advice.');
 });
 
-it('offers to heal once, however many faults there are', () => {
+it('the recommended action has one button to heal, however many faults there are', () => {
   const fault = { state: 'active' };
   expect(buttonsFor([{ kind: 'healFaults' }], { faults: [fault, fault] })).toEqual(['Heal everything…']);
 });
 
-it.each(['applyPlan', 'addNode', 'destroyCluster'] as const)('offers to continue by %s, and to abandon', (kind) => {
+it.each(['applyPlan', 'addNode', 'destroyCluster'] as const)('an interrupted %s offers Continue, Abandon', (kind) => {
   const change = { state: 'interrupted', remedies: [{ kind }, { kind: 'abandonChange' }] };
   expect(buttonsFor([], { change, wayOut: { isOfChange: true } })).toEqual(['Continue…', 'Abandon…']);
 });
 
-it('names the cluster that a button keeps, and offers none for an unknown host', () => {
+it('the button to keep a cluster names that cluster, and is omitted for an unknown host', () => {
   const change = {
     state: 'interrupted',
     remedies: [{ kind: 'keepCluster' }, { kind: 'keepClusterOnHost', host: 'x' }],
@@ -64,13 +64,13 @@ function inDrill(faults: readonly object[], diagnoses: readonly object[], level 
   return { cause, nextStep, buttons: actions.map(({ label }) => label) };
 }
 
-it('blames only the drill for what its faults explain', () => {
+it("an outage that a drill's faults explain is blamed on the drill, with no repair button", () => {
   const only = { cause: 'Drill alone is running, and has injected: node-1 cut off.', buttons: [] };
   expect(inDrill([isolation], [cutOff])).toMatchObject(only);
   expect(inDrill([{ ...isolation, disables: 'process' }], [failed])).toMatchObject(only);
 });
 
-it('puts a real failure during a drill first, with its advice and its button', () => {
+it('a real failure during a drill is shown first, with its advice and its button', () => {
   expect(inDrill([isolation], [failed, cutOff])).toEqual({
     cause: 'node-2 has failed. Drill alone is running, and has injected: node-1 cut off.',
     nextStep: 'Start it.',
@@ -78,18 +78,18 @@ it('puts a real failure during a drill first, with its advice and its button', (
   });
 });
 
-it('advises stopping the drill first when its fault and a real failure together stop writes', () => {
+it('the advice is to stop the drill first if its fault and a real failure together stop writes', () => {
   expect(inDrill([isolation], [failed, cutOff], 'bad')).toMatchObject({
     nextStep: 'Stop the drill first, to heal its faults. Start it.',
     buttons: ['Start node-2…'],
   });
 });
 
-it.each([undefined, 'o-another1'])('offers to heal a fault that the drill did not inject: %s', (operationId) => {
+it.each([undefined, 'o-another1'])('a fault from outside the running drill gets a heal button: %s', (operationId) => {
   expect(inDrill([isolation, { ...isolation, operationId }], [cutOff]).buttons).toEqual(['Heal everything…']);
 });
 
-it('says that a stopped drill is stopping, and does not advise stopping it', () => {
+it('a drill that is already stopping is shown as such, with no advice to stop it', () => {
   expect(inDrill([isolation], [failed, cutOff], 'bad', true)).toMatchObject({
     cause: 'node-2 has failed. Drill alone is stopping, and has injected: node-1 cut off.',
     nextStep: 'Start it.',

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { ClusterPlan } from '../../../electron/contract/changes/clusters.ts';
 import { PlanView } from './plan-view.tsx';
 
-it('says where to find the remedies of a refusal, but not where the plan itself is', () => {
+it('a refused plan links to its remedies, except the remedy of reviewing the plan itself', () => {
   const plan: Partial<ClusterPlan> = {
     hash: null,
     hosts: [],
@@ -20,7 +20,7 @@ it('says where to find the remedies of a refusal, but not where the plan itself 
 });
 
 it.each([[[]], [['A port is in use.']]])(
-  'says once where to find the remedy of a warning, beside refusals %j',
+  "a plan shows the hint for a warning's remedy once, with the refusals %j",
   (refusals) => {
     const plan: Partial<ClusterPlan> = {
       hash: null,

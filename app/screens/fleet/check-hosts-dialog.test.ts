@@ -9,7 +9,7 @@ const checked = (swap: readonly Verdict[], link: Verdict = 'pass') =>
     links: [{ verdict: link }],
   });
 
-it('calls hosts ready only if everything passed', () => {
+it('the host check summary says "Ready" only if every check passed', () => {
   expect(checked(['pass', 'pass']).headline).toBe('Ready for a cluster.');
   expect(checked(['pass', 'unknown'])).toMatchObject({
     verdict: 'unknown',
@@ -18,7 +18,7 @@ it('calls hosts ready only if everything passed', () => {
   expect(checked(['warn', 'warn'])).toMatchObject({ verdict: 'warn', detail: 'Warnings: swap on all hosts.' });
 });
 
-it('names what failed, also a connection', () => {
+it('the host check summary names the failed checks, and counts failed connections', () => {
   expect(checked(['fail', 'warn', 'fail'], 'fail')).toMatchObject({
     verdict: 'fail',
     detail: 'Fix first: swap on db1 and db3; 1 connection.',

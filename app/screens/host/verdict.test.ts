@@ -65,7 +65,7 @@ describe('the summary of a host', () => {
     );
   });
 
-  it('says what is missing before the host can be used', () => {
+  it('reports a changed host key as critical', () => {
     const asks = { ...reachable, state: 'hostKeyChanged' } as const;
     expect(saidOf({ host: { name: 'db-1', reachability: asks, sampledAtUnixMs: null, lastKnown: null } })).toMatch(
       /^bad: .*key has changed/,

@@ -54,16 +54,16 @@ it.each([
   ['license', 'About Synod'],
   ['destroy', 'Destroy orders'],
   ['delete cluster', 'Destroy orders'],
-])('"%s" leads to "%s"', (query, title) => {
+])('the palette\'s first result for "%s" is "%s"', (query, title) => {
   expect(titles(query)[0]).toBe(title);
 });
 
-it('opens on pages, and offers no action on a node even if it was used last', () => {
+it('the palette lists only pages for an empty query, even if a node action was used last', () => {
   const entries = paletteEntries({ clusters: [cluster], hosts: [host] }, () => offers);
   const first = fuzzySearch(entries, { query: '', recent: ['nodeRestart n-1'], limit: 15 });
   expect(first.map(({ kind }) => kind)).toEqual(Array(15).fill('go'));
 });
 
-it.each(['', 'orders', 'de', 'do', 'delete', 'remove', 'restroy'])('does not offer to destroy for "%s"', (query) => {
+it.each(['', 'orders', 'de', 'do', 'delete', 'remove', 'restroy'])('the palette hides Destroy for "%s"', (query) => {
   expect(titles(query)).not.toContain('Destroy orders');
 });

@@ -11,24 +11,24 @@ const entries = [
 const found = (query: string, recent: readonly string[] = []) =>
   fuzzySearch(entries, { query, recent, limit: 10 }).map(({ id }) => id);
 
-it('finds by parts of words in any order, whole words first', () => {
+it('the palette search matches parts of words in any order, whole words first', () => {
   expect(found('node-2')).toEqual(['restart-2']);
   expect(found('2 rest')).toEqual(['restart-2', 'restart-12']);
   expect(found('heal orders')).toEqual(['heal']);
 });
 
-it('finds by initials, but not by scattered letters', () => {
+it('the palette search matches initials, but not scattered letters', () => {
   expect(found('rn2')).toEqual(['restart-2']);
   expect(found('he')).toEqual(['heal']);
   expect(found('tea')).toEqual([]);
 });
 
-it('finds by alias, after entries with that title', () => {
+it("the palette search matches an entry's aliases", () => {
   expect(found('logs')).toEqual(['journal']);
   expect(found('orders mess')).toEqual(['journal']);
 });
 
-it('allows one typing error if nothing else matches', () => {
+it('the palette search allows one typing error if nothing else matches', () => {
   for (const slip of ['jurnal', 'journla', 'joyrnal', 'jouurnal'])
     expect([slip, found(slip)]).toEqual([slip, ['journal']]);
   expect(found('restrat node-2')).toEqual(['restart-2']);
@@ -36,7 +36,7 @@ it('allows one typing error if nothing else matches', () => {
   expect(found('hea')).toEqual(['heal']);
 });
 
-it('shows recent entries first, newest first, but better matches before them', () => {
+it('the palette search ranks recent entries first, newest first, unless another matches better', () => {
   expect(found('', ['heal', 'restart-2'])).toEqual(['heal', 'restart-2', 'fleet', 'restart-12', 'journal']);
   expect(found('restart', ['restart-12'])).toEqual(['restart-12', 'restart-2']);
   expect(found('node-2', ['restart-12'])).toEqual(['restart-2']);

@@ -2,7 +2,7 @@ import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
 import { jsx, jsxs } from './jsx-runtime.ts';
 
-it('shows direction overrides as escapes, and leaves right-to-left text and the values of fields alone', () => {
+it('JSX text escapes direction overrides, but not right-to-left text or the values of fields', () => {
   const field = jsx('input', { defaultValue: 'a\u202eb' });
   const line = jsxs('p', { children: ['fix\u202e 1', [' שלום\u200f', '\u2067'], field] });
   expect(renderToStaticMarkup(line)).toBe('<p>fix\\u202e 1 שלום\u200f\\u2067<input value="a\u202eb"/></p>');

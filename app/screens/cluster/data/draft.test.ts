@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { draftBreaksJson, bytesOfDraft, convertKeyValueDraft, keyValueDraftOf } from './draft.ts';
 
-it('keeps every byte, even those that a text field would change', () => {
+it('the value editor keeps every byte, and uses base64 for bytes that a text field would change', () => {
   for (const value of ['', 'größe\n', 'two\r\nlines', '\0\x01']) {
     const bytes = new TextEncoder().encode(value);
     const draft = keyValueDraftOf(btoa(String.fromCharCode(...bytes)));
@@ -13,7 +13,7 @@ it('keeps every byte, even those that a text field would change', () => {
   expect(bytesOfDraft({ form: 'base64', text: 'a b?' })).toBeNull();
 });
 
-it('notices if a change makes JSON invalid', () => {
+it('the value editor detects an edit that makes a JSON value invalid', () => {
   const seen = {
     value: btoa('{"most":10}'),
     valueBytes: 11,

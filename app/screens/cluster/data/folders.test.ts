@@ -8,7 +8,7 @@ it.each([
   ['config/da', 'config/', 'config/'],
   ['config/db/', 'config/db/', 'config/'],
   ['a//', 'a//', 'a/'],
-])('%s lies in %s, and above it is %s', (prefix, folder, parent) => {
+])('the key prefix "%s" is in the folder "%s", and its parent is "%s"', (prefix, folder, parent) => {
   expect(keyFolderOf(prefix, '/')).toBe(folder);
   expect(parentPrefix(prefix, '/')).toBe(parent);
   expect([keyFolderOf(prefix, null), parentPrefix(prefix, null)]).toEqual(['', '']);

@@ -4,8 +4,8 @@ import { nextMatrixCell } from './link-matrix.tsx';
 
 const link = { from: 1, to: 2 };
 
-describe('drawing', () => {
-  it('toggles one direction or both', () => {
+describe('the partition editor', () => {
+  it('toggles a link in one direction or in both', () => {
     expect(cutLinksOf(toggleLink(emptyPartitionDraft, link, false))).toEqual([link]);
     const both = toggleLink(emptyPartitionDraft, link, true);
     expect(cutLinksOf(both)).toEqual([link, { from: 2, to: 1 }]);
@@ -13,7 +13,7 @@ describe('drawing', () => {
     expect(cutLinksOf(toggleLink(both, link, false))).toEqual([{ from: 2, to: 1 }]);
   });
 
-  it('cuts a whole row, or reconnects it if it is cut already', () => {
+  it('cuts a whole row of links, or reconnects it if it is already cut', () => {
     const row = [link, { from: 1, to: 3 }];
     const half = toggleLink(emptyPartitionDraft, link, false);
     const full = toggleAllLinks(half, row, false);
@@ -21,12 +21,12 @@ describe('drawing', () => {
     expect(cutLinksOf(toggleAllLinks(full, row, false))).toEqual([]);
   });
 
-  it('has each link once', () => {
+  it('removes duplicate links', () => {
     expect(cutLinksOf(partitionDraftOf([link, link]))).toEqual([link]);
   });
 });
 
-describe('moving by arrow keys', () => {
+describe('arrow key navigation in the link matrix', () => {
   it('skips the diagonal and stops at the edges', () => {
     expect(nextMatrixCell({ row: 0, column: 1 }, [1, 0], 3)).toEqual({ row: 2, column: 1 });
     expect(nextMatrixCell({ row: 0, column: 1 }, [0, -1], 3)).toEqual({ row: 0, column: 1 });

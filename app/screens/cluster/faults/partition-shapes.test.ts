@@ -20,12 +20,12 @@ const halves = (members: number[], targets: number[]) => {
 };
 const keys = (links: { from: number; to: number }[]) => links.map(linkKey).sort();
 
-describe('partitions as the graph groups them', () => {
-  it('isolates one node in both directions', () => {
+describe('partition shapes', () => {
+  it('isolating a node cuts its links in both directions', () => {
     expect(keys(isolateMember(2, [1, 2, 3]))).toEqual(['1>2', '2>1', '2>3', '3>2']);
   });
 
-  it('splits into two sides', () => {
+  it('cutting the links between two groups leaves exactly those groups connected', () => {
     expect(
       connectedGroups(
         five,
@@ -40,7 +40,7 @@ describe('partitions as the graph groups them', () => {
     ]);
   });
 
-  it('puts a target in the smaller half', () => {
+  it('splitting into halves puts the target in the smaller half', () => {
     expect(connectedGroups(five, halves(five, [1]))).toEqual([
       [1, 5],
       [2, 3, 4],
@@ -51,19 +51,19 @@ describe('partitions as the graph groups them', () => {
     ]);
   });
 
-  it('cuts one direction only', () => {
+  it('cutting outgoing or incoming links affects only that direction', () => {
     expect(keys(cutOutgoingLinks(1, [1, 2, 3]))).toEqual(['1>2', '1>3']);
     expect(keys(cutIncomingLinks(1, [1, 2, 3]))).toEqual(['2>1', '3>1']);
   });
 
-  it('leaves one node that hears both sides of a bridge', () => {
+  it('a bridge leaves one node connected to both sides', () => {
     const cut = bridgePartition(3, five);
     expect(cut.some(({ from, to }) => from === 3 || to === 3)).toBe(false);
     expect(connectedGroups(five, cut)).toEqual([five]);
     expect(keys(cut)).toContain('1>4');
   });
 
-  it.each([5, 6, 7, 9])('lets each of %i nodes in a ring hear a majority, no two the same one', (count) => {
+  it.each([5, 6, 7, 9])('a ring lets each of %i nodes hear a different majority', (count) => {
     const slots = Array.from({ length: count }, (_, index) => index + 1);
     const cut = new Set(majoritiesRingPartition(slots).map(linkKey));
     const heard = slots.map((slot) =>
@@ -73,11 +73,11 @@ describe('partitions as the graph groups them', () => {
     expect(new Set(heard.map(String)).size).toBe(count);
   });
 
-  it('has nothing to cut in a ring of three', () => {
+  it('a ring of three nodes cuts no link', () => {
     expect(majoritiesRingPartition([1, 2, 3])).toEqual([]);
   });
 
-  it('chains neighbours', () => {
+  it('a chain leaves only the links between neighbours', () => {
     expect(keys(chainPartition([1, 2, 3]))).toEqual(['1>3', '3>1']);
   });
 });

@@ -10,7 +10,7 @@ const acceptor = (name: string, appliedUpTo: number | null, firstHole: number | 
 const read = (...acceptors: AcceptorView[]) =>
   Object.fromEntries(paxosLogLandmarksOf(acceptors).map(({ name, text }) => [name, text]));
 
-it('shows how far all nodes are', () => {
+it('the Paxos log view shows the log start, the first hole, and the applied and chosen slots', () => {
   expect(read(acceptor('a', 6981), acceptor('b', 6749))).toEqual({
     'Log start': '1',
     'First hole': 'none',
@@ -20,7 +20,7 @@ it('shows how far all nodes are', () => {
   expect(read(acceptor('a', 6981), acceptor('b', 0))['Applied on all nodes']).toBe('none');
 });
 
-it('does not guess for a node that does not answer', () => {
+it('the Paxos log view shows positions as unknown or as upper bounds if a node does not answer', () => {
   expect(read(acceptor('a', 6981), acceptor('b', null))).toEqual({
     'Log start': '1',
     'First hole': 'unknown',

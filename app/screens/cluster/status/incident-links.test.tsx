@@ -9,7 +9,7 @@ import { LastIncidentLink, OpenIncidentLink } from './incident-links.tsx';
 
 vi.mock('../../../state/clock.ts', () => ({ useDerivedFromNow: (read: (now: number) => unknown) => read(9000) }));
 
-it('mentions the unsearched periods of a cluster without incidents', () => {
+it('the status of a cluster without incidents mentions periods that were not searched for them', () => {
   const client = new QueryClient();
   client.setQueryData(engineCalls.incidents.unsearched.queryKey(), [
     { clusterId: 'c-00000001', fromUnixMs: 0, toUnixMs: 1, reason: 'unreadable', text: '' },
@@ -24,7 +24,7 @@ it('mentions the unsearched periods of a cluster without incidents', () => {
   expect(shown('c-00000002')).toBe('');
 });
 
-it('links to the incident that the headline describes, and to no other open one', () => {
+it('the status links to the incident that its headline describes, and to no other open one', () => {
   const open = { clusterId: 'c-00000003', kind: 'nodeDown', beganAtUnixMs: 0, endedAtUnixMs: null };
   incidentsStore.set([
     { ...open, incidentId: 2, key: 'alarm/n-2' },

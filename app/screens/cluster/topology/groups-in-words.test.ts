@@ -16,7 +16,7 @@ const said = (states: Record<string, LinkState>, others = false) =>
     ),
   });
 
-it('does not count an unknown link as up', () => {
+it('the topology summary does not count an unknown link as up', () => {
   expect(said({})).toBe('All nodes can reach each other, directly or through other nodes.');
   expect(said({}, true)).toBe('All other nodes can reach each other, directly or through other nodes.');
   const all = { '1>2': 'unknown', '2>1': 'unknown', '1>3': 'unknown', '3>1': 'unknown' } as const;
@@ -26,6 +26,6 @@ it('does not count an unknown link as up', () => {
   );
 });
 
-it('names the groups that are certainly separated', () => {
+it('the topology summary names the groups of nodes that are known to be separated', () => {
   expect(said({ '1>3': 'cut', '3>1': 'cut', '3>2': 'down' })).toBe('Split: node-3 cut off from node-1 and node-2.');
 });

@@ -6,7 +6,7 @@ const nodes = [{ site: 'a', rack: 'r10' }, undefined, { site: 'a', rack: 'r2' },
   labels,
 }));
 
-it('puts the nodes of a rack side by side, and those without one last', () => {
+it('the topology ring puts the nodes of a rack side by side, and nodes without a rack last', () => {
   expect(groupingLabelKeys(nodes)).toEqual(['rack', 'site']);
   const { order, groups } = layoutTopologyRing(nodes, 'rack');
   expect(order.map(({ id }) => id)).toEqual([2, 0, 3, 1]);

@@ -28,7 +28,7 @@ describe('the order of hosts', () => {
     expect(sortedHostIds(hosts, worstFirstHostSort)).toEqual(['failing', 'gone', 'worn', 'db-2', 'db-10']);
   });
 
-  it('does not sort silent hosts by old figures, but puts them last', () => {
+  it('puts silent hosts last instead of sorting them by stale metrics', () => {
     const hosts = [
       host('silent', { level: 'unknown', cpuRatio: 0.9 }),
       host('busy', { cpuRatio: 0.7 }),

@@ -15,7 +15,7 @@ function rowOf(state: HostView['reachability']['state']): string {
   );
 }
 
-it('does not say of a reachable host that it has not answered, while its first node is installed', () => {
+it('a reachable host without samples is shown as having no metrics yet, not as unresponsive', () => {
   expect(rowOf('reachable')).toContain('The host has sent no metrics yet.');
   expect(rowOf('unreachable')).toContain('No response yet.');
 });

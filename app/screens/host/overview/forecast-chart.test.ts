@@ -11,7 +11,7 @@ const filling: DiskFillForecast = {
 };
 const rows = columnsToSampleRows({ atUnixMs: [0, 50, 100, 110], series: { disk: [0.4, null, 0.5, null] } });
 
-it('continues from the last known value to the full disk, with a range', () => {
+it('the disk forecast curve runs from the last known value to a full disk, with a range', () => {
   const curve = diskForecastCurve(rows, 'disk', filling);
   expect(curve.map(({ t, used }) => [t, used])).toEqual([
     [0, 0.4],
@@ -30,6 +30,6 @@ it('continues from the last known value to the full disk, with a range', () => {
   ]);
 });
 
-it('draws nothing without measurements', () => {
+it('the disk forecast curve is empty without measurements', () => {
   expect(diskForecastCurve(rows.slice(1, 2), 'disk', filling)).toEqual([]);
 });

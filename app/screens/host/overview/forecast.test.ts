@@ -3,7 +3,7 @@ import { diskForecastText } from './forecast.ts';
 
 const HOUR_MS = 3_600_000;
 
-it('rounds the time until a disk is full, or says why there is no forecast', () => {
+it('the disk forecast rounds the time until the disk is full, or says why there is no forecast', () => {
   const fills = (hours: readonly [number, number, number]) => {
     const [fullAtUnixMs = 0, earliestUnixMs = 0, latestUnixMs = 0] = hours.map((hour) => hour * HOUR_MS);
     return diskForecastText({ kind: 'fills', fullAtUnixMs, earliestUnixMs, latestUnixMs, observedMs: 24 * HOUR_MS }, 0);

@@ -17,7 +17,7 @@ const operation = (operationId: string, title: string, state: Operation['state']
     endedAtUnixMs: 1,
   }) as const;
 
-it('shows the progress of each cluster, also of those that wait', () => {
+it("the result of a host change shows the state of each cluster's operation", () => {
   const operations = [operation('o-1', 'Move db1: orders', 'succeeded'), operation('o-2', 'Move db1: users', 'failed')];
   fleetStore.set({ operations } as unknown as FleetSnapshot);
   const done = { operationIds: ['o-1', 'o-2'], waiting: [] };

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { validateKeyFile } from '../../../../../electron/shared/key-file-reader.ts';
 import { sourceOfChosenFile } from './import-dialog.tsx';
 
-it('asks for the file again when the browser refuses to read it', async () => {
+it('a key import asks for the file again if the browser refuses to read it', async () => {
   const file = new Blob(['{}']);
   file.slice = () => file;
   file.arrayBuffer = () => Promise.reject(new DOMException('permission problems', 'NotReadableError'));
