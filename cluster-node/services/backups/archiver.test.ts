@@ -25,6 +25,8 @@ class Site {
   isWritten = true;
   isStoreUp = true;
   takesBackups = true;
+  /** Writes to the store wait for this. */
+  hang: PromiseWithResolvers<void> | null = null;
   slotBytes = 100;
   mostKeptSlots = 1800;
   location: string | null = '/mnt';
@@ -62,7 +64,8 @@ class Site {
     for (const end = this.nowUnixMs + ms; this.nowUnixMs < end;) {
       this.nowUnixMs += SECOND;
       if (this.isWritten && this.running.length > 1) this.slot += 1;
-      await Promise.all(this.running.map((one) => one.tick()));
+      const ticks = Promise.all(this.running.map((one) => one.tick()));
+      await (this.hang ? new Promise(setImmediate) : ticks);
       if (this.running.some(({ backupWantedAfter }) => (backupWantedAfter ?? -1) >= this.sentUnixMs)) this.backUp();
       const condition = this.trouble?.condition ?? null;
       if (condition !== (this.alerts.at(-1) ?? null)) this.alerts.push(condition);
@@ -123,6 +126,7 @@ class Site {
       },
       send: async (after, { slot: lastSlot, revision, untilUnixMs }) => {
         const firstSlot = after.slot + 1;
+        if (this.hang) await this.hang.promise;
         reach();
         expect(firstSlot).toBeGreaterThanOrEqual(host.firstSlot);
         this.pieces.push({ generationId, firstSlot, lastSlot, revision, untilUnixMs, by: slot });
@@ -182,6 +186,17 @@ it.each([1, 2, 3])('the archive lags under a minute through kills and leader cha
   }
   expect(site.shape).toEqual(WHOLE);
   expect(site.alerts).toEqual([]);
+});
+
+it('the archiver names the waiting call while its destination hangs for 90 s, with one alert that ends', async () => {
+  const site = await begun();
+  site.hang = Promise.withResolvers();
+  await site.pass(100 * SECOND);
+  expect(site.trouble?.text).toMatch(/^node-\d has been waiting for over .+ to write the log to \/mnt\.$/);
+  site.hang.resolve();
+  site.hang = null;
+  await site.pass(10 * SECOND);
+  expect(site.alerts).toEqual(['backupFailed', null]);
 });
 
 it('the archiver catches up after an outage in segments of bounded size, with one alert that ends', async () => {

@@ -58,6 +58,10 @@ const MAX_CUTS = 64;
 /** A node whose attempt has failed is least preferred for this long. */
 const FAILURE_KEPT_MS = 3_600_000;
 const TROUBLE_AFTER_MS = 120_000;
+/** The slowest rate at which a transfer counts as working. */
+export const NETWORK_BYTES_PER_MS = 64;
+/** A call to the destination hangs if it takes this much longer than its bytes need. */
+const HANGS_AFTER_MS = 30_000;
 
 export class LogArchiver {
   readonly #port: LogArchiverDeps;
@@ -68,6 +72,8 @@ export class LogArchiver {
   #cuts: SegmentBoundary[] = [];
   #isCutting = false;
   #isBusy = false;
+  /** The call to the destination that is running. */
+  #call: { readonly what: string; readonly sinceMs: number; readonly allowedMs: number } | null = null;
   #failure: ArchiverState['failure'] = null;
   #lateSinceMs: number;
   #trouble: BackupProblem | null = null;
@@ -189,7 +195,7 @@ export class LogArchiver {
     this.#isBusy = true;
     this.#peers.tell(this.#state());
     try {
-      const progress = await (step.kind === 'list' ? this.#list(location) : this.#send(step.after));
+      const progress = await (step.kind === 'list' ? this.#list(location) : this.#send(step.after, location));
       const version = Math.max((this.#progress?.version ?? 0) + 1, port.nowUnixMs());
       if (location === port.duties()?.location) this.#progress = { ...progress, location, version };
     } catch (error) {
@@ -199,6 +205,7 @@ export class LogArchiver {
       this.#failure = { text, atUnixMs: port.nowUnixMs(), version: this.#progress?.version ?? 0 };
     } finally {
       this.#isBusy = false;
+      this.#call = null;
       this.#peers.tell(this.#state());
     }
   }
@@ -206,6 +213,7 @@ export class LogArchiver {
   async #list(location: string): Promise<Omit<ArchivingProgress, 'version'>> {
     const { archivers, progress: before, nowUnixMs } = this.#situation();
     const listed = { atUnixMs: nowUnixMs, sentUnixMs: lastArchivedUnixMs(archivers) };
+    this.#beginCall(`list the files in ${location}`, 0);
     const ends = await this.#port.list((before?.log ?? before?.backup)?.untilUnixMs ?? 0);
     const { misses = 0 } = before ?? {};
     const isNewMiss =
@@ -215,15 +223,31 @@ export class LogArchiver {
     return { ...ends, location, listed, misses: misses + Number(isNewMiss) };
   }
 
-  async #send(after: LogPoint): Promise<ArchivingProgress> {
+  async #send(after: LogPoint, location: string): Promise<ArchivingProgress> {
     const before = this.#progress as ArchivingProgress;
     // Call `cut` even if an earlier boundary is used: it proves that the node's log still matches the cluster's.
     const now = await this.#port.cut();
     const cut = this.#cuts.find(({ slot }) => slot > after.slot) ?? now;
+    this.#beginCall(`write the log to ${location}`, this.#port.bytesAfter(after.slot));
     await this.#port.send(after, cut, after !== before.log);
     this.#failure = null;
     const misses = after === before.log && cut === now ? 0 : before.misses;
     return { ...before, log: { ...cut, historyId: after.historyId }, earlier: undefined, misses };
+  }
+
+  #beginCall(what: string, bytes: number): void {
+    this.#call = { what, sinceMs: this.#port.nowMs(), allowedMs: HANGS_AFTER_MS + bytes / NETWORK_BYTES_PER_MS };
+  }
+
+  /** A call that hangs has no error yet. undefined: none hangs. */
+  #describeHang(): string | undefined {
+    if (this.#call === null) return undefined;
+    const { what, sinceMs, allowedMs } = this.#call;
+    const waitedMs = this.#port.nowMs() - sinceMs;
+    if (waitedMs < allowedMs) return undefined;
+    // Incidents store each new text.
+    const shownMs = waitedMs - (waitedMs % HANGS_AFTER_MS);
+    return `${this.#port.self.name} has been waiting for over ${formatDuration(shownMs)} to ${what}.`;
   }
 
   /** Updates the archiving problem. Its condition stays the same until it ends, so that one outage raises one alert. */
@@ -241,9 +265,11 @@ export class LogArchiver {
     if (isInTime) this.#trouble = null;
     // Time without a quorum does not count as lateness, because nothing is written then.
     if (isInTime || awaitsFirst || !isAble) this.#lateSinceMs = this.#port.nowMs();
-    if (this.#port.nowMs() - this.#lateSinceMs < TROUBLE_AFTER_MS) return;
+    const hang = isInTime || !isAble ? undefined : this.#describeHang();
+    const isLate = this.#port.nowMs() - this.#lateSinceMs >= TROUBLE_AFTER_MS;
+    if (!isLate && hang === undefined && !(hasFailed && this.#trouble !== null)) return;
     const isRecent = failure !== null && failure.atUnixMs > (log?.untilUnixMs ?? 0);
-    const cause = hasFailed || (isRecent && !isStuck) ? failure?.text : undefined;
+    const cause = hasFailed ? failure.text : (hang ?? (isRecent && !isStuck ? failure.text : undefined));
     const condition = this.#trouble?.condition ?? (cause === undefined ? 'backupOverdue' : 'backupFailed');
     this.#trouble = { condition, ...describeTrouble(cause, isStuck) };
   }

@@ -45,7 +45,7 @@ const NICENESS = 10;
 export async function runBackupJob(): Promise<number> {
   // Every file is created with its own mode, and a directory with the destination's mode.
   process.umask(0);
-  const onProgress = watchOver();
+  const watcher = watchOver();
   try {
     const { line, rest } = await splitOffFirstLine(process.stdin);
     // The parser's error is not shown, because it may quote a secret.
@@ -53,7 +53,7 @@ export async function runBackupJob(): Promise<number> {
     if (job === null) throw new Error('this release does not support the job');
     // Archiving jobs keep their priority: they are short, and must keep up even on a busy host.
     if (!['sendPiece', 'findEnds', 'checkChain'].includes(job.kind)) lowerPriority();
-    await carryOutBackupJob(job, { input: rest, output: process.stdout, onProgress });
+    await carryOutBackupJob(job, { input: rest, output: process.stdout, ...watcher });
     return 0;
   } catch (error) {
     writeSync(process.stderr.fd, `${(error as Error).message}\n`);
@@ -69,24 +69,32 @@ function lowerPriority(): void {
   }
 }
 
+interface JobWatcher {
+  readonly onProgress: () => void;
+  /** Names a call to a store, such as "read /mnt/backups/x", which may hang. */
+  readonly onCall?: (call: string) => void;
+}
+
 /** Kills this process when its parent is gone or progress stops. A signal works even while a call hangs in NFS. */
-function watchOver(): () => void {
+function watchOver(): JobWatcher {
   const parent = process.ppid;
   let idleMs = 0;
+  let lastCall: string | undefined;
   setInterval(() => {
     idleMs += 250;
     if (idleMs >= STALLED_MS) {
-      writeSync(process.stderr.fd, `nothing was read or written for ${formatDuration(STALLED_MS)}\n`);
+      const where = lastCall === undefined ? '' : `; the last call was: ${lastCall}`;
+      writeSync(process.stderr.fd, `nothing was read or written for ${formatDuration(STALLED_MS)}${where}\n`);
       closeSync(process.stderr.fd);
     }
     if (idleMs >= STALLED_MS || process.ppid !== parent) process.kill(process.pid, 'SIGKILL');
   }, 250);
-  return () => void (idleMs = 0);
+  return { onProgress: () => void (idleMs = 0), onCall: (call) => void (lastCall = call) };
 }
 
 export async function carryOutBackupJob(
   job: BackupJob,
-  { input, output, onProgress }: { input: ByteChunks; output: NodeJS.WritableStream; onProgress: () => void },
+  { input, output, onProgress, onCall }: JobWatcher & { input: ByteChunks; output: NodeJS.WritableStream },
 ): Promise<void> {
   async function* moving(bytes: ByteChunks) {
     for await (const segment of bytes) {
@@ -94,15 +102,24 @@ export async function carryOutBackupJob(
       yield segment;
     }
   }
-  const watched = (store: BackupStorage): BackupStorage => ({
-    location: store.location,
-    names: () => store.names().finally(onProgress),
-    namesIn: (folder, range) => store.namesIn(folder, range).finally(onProgress),
-    bytesOf: (name) => store.bytesOf(name).finally(onProgress),
-    read: (name) => moving(store.read(name)),
-    write: (name, bytes, size) => store.write(name, moving(bytes), size),
-    remove: (name) => store.remove(name).finally(onProgress),
-  });
+  const watched = (store: BackupStorage): BackupStorage => {
+    // File names are left out, or each failure would look like a new one.
+    const about = (call: string) => {
+      onCall?.(`${call} in ${store.location}`);
+      return store;
+    };
+    return {
+      location: store.location,
+      names: () => about('list the files').names().finally(onProgress),
+      namesIn: (folder, range) => about('list the files').namesIn(folder, range).finally(onProgress),
+      bytesOf: (name) => about('open a file').bytesOf(name).finally(onProgress),
+      read: (name) => moving(about('read a file').read(name)),
+      write: (name, bytes, size) => about('write a file').write(name, moving(bytes), size),
+      remove: (name) => about('delete a file').remove(name).finally(onProgress),
+    };
+  };
+  // Each job on a folder begins by examining it.
+  if ('store' in job && job.store.kind === 'folder') onCall?.(`stat ${job.store.path}`);
   const toWrite = async (to: BackupJobOf<'send' | 'sendPiece'>) =>
     watched(await storeOf(to.store, onProgress, (await isOnLogDisk(to)) ? to.keepFreeBytes : 0));
   const toRead = async (store: DestinationWithLogin) => watched(await storeOf(store, onProgress));

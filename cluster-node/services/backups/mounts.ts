@@ -22,7 +22,9 @@ export async function isOnLocalDisk(
       ({ stdout }) => stdout.trim(),
       () => {
         if (late.aborted)
-          throw new Error(`${path} did not respond for ${formatDuration(ANSWER_MS)}; check its mount and its server`);
+          throw new Error(
+            `${path} did not respond to ${program} for ${formatDuration(ANSWER_MS)}; check its mount and its server`,
+          );
         // The job meets the same error, and reports it.
         return null;
       },

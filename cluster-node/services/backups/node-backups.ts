@@ -19,9 +19,11 @@ import {
 import {
   type BackupDestination,
   type BackupMetadata,
+  type BackupProblem,
   type BackupReport,
   backupMetadataSchema,
   backupName,
+  backupProblemIn,
   DEFAULT_BACKUP_RETENTION,
   formatBackupDestination,
   summarizeBackupSettings,
@@ -39,7 +41,7 @@ import {
   strictArchiveSearch,
   withLogPointChecksums,
 } from './archive-history.ts';
-import type { LogArchiver } from './archiver.ts';
+import { type LogArchiver, NETWORK_BYTES_PER_MS } from './archiver.ts';
 import { fetchBackupInventory, serveBackupRequest } from './exchange.ts';
 import type { BackupSource, HeldSeed } from './held-seed.ts';
 import { LocalBackups } from './local-backups.ts';
@@ -96,9 +98,8 @@ export interface NodeBackupsDeps {
   readonly log: ArchiverLogSource | null;
 }
 
-/** The slowest rates at which a job counts as working. */
+/** The slowest rate at which a job counts as working. */
 const DISK_BYTES_PER_MS = 1024;
-const NETWORK_BYTES_PER_MS = 64;
 const MIN_JOB_MS = 120_000;
 
 export class NodeBackups {
@@ -199,6 +200,11 @@ export class NodeBackups {
       ...(this.#archiver && handling.location !== null && { log: this.#archiver.report() }),
       verification: this.#verification.verifier?.report(),
     };
+  }
+
+  /** What is wrong with backups or log archiving, as far as this node knows. */
+  get problem(): BackupProblem | null {
+    return backupProblemIn([{ ...this.#keeper.report(), log: this.#archiver?.report() }]);
   }
 
   get deletableBytes(): number {

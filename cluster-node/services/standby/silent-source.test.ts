@@ -11,24 +11,27 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-async function expectFailureAfter3Seconds(endpoint: string): Promise<void> {
+async function expectFailureAfter3Seconds(endpoint: string, step: string): Promise<void> {
   const opening = SourceConnection.open(endpoint, {}, new AbortController().signal);
   const failure = opening.catch((error: Error) => error.message);
   await vi.dynamicImportSettled();
   await vi.advanceTimersByTimeAsync(3000);
-  expect(await failure).toBe(`${endpoint}: no connection in time`);
+  expect(await failure).toBe(`${endpoint}: no connection in time (${step})`);
 }
 
 it.skipIf(process.platform !== 'linux').for(['http', 'https'])(
   'an attempt to connect by %s fails after 3 s if the source drops all packets',
   async (scheme) => {
     await using silent = await openSilentPort();
-    await expectFailureAfter3Seconds(`${scheme}://127.0.0.1:${silent.port}`);
+    await expectFailureAfter3Seconds(
+      `${scheme}://127.0.0.1:${silent.port}`,
+      `connect ETIMEDOUT 127.0.0.1:${silent.port}`,
+    );
   },
 );
 
 it("an attempt to connect fails after 3 s if the source's name server is lost with it", async () => {
   const lookup = vi.spyOn(names, 'lookup').mockReturnValue(undefined);
-  await expectFailureAfter3Seconds('https://etcd.invalid:2379');
+  await expectFailureAfter3Seconds('https://etcd.invalid:2379', 'the name was not resolved');
   expect(lookup).toHaveBeenCalledOnce();
 });

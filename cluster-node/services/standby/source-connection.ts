@@ -79,7 +79,10 @@ export class SourceConnection {
     session.once('close', () => signal.removeEventListener('abort', close));
     // Destroying the session would wait for a socket that is still connecting, which takes minutes. The time includes
     // the lookup, because the name server may be lost with the source. A slow answer still serves the next attempt.
-    const timeout = new ProgressTimeout(SILENCE_MS, () => socket.destroy(new Error('no connection in time')));
+    let step = 'the name was not resolved';
+    socket.on('connectionAttempt', (ip, port) => (step = `connect ETIMEDOUT ${ip}:${port}`));
+    socket.once('connect', () => (step = 'the handshake did not finish'));
+    const timeout = new ProgressTimeout(SILENCE_MS, () => socket.destroy(new Error(`no connection in time (${step})`)));
     const opened = Promise.race([once(session, 'remoteSettings'), once(session, 'close')]);
     const cause = await opened.catch((error: unknown) => error);
     timeout.stop();
