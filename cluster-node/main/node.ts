@@ -284,6 +284,7 @@ export class SynodNode {
       isMemoryShort: this.#memory.isShort,
       cgroupMemoryRatio: this.#memory.cgroupRatio,
       serving: this.#serving.report(),
+      backupProblem: this.#backups?.problem,
     }));
     const glance = () => this.#glance();
     this.#locks = startMaintenanceLock(parts, {

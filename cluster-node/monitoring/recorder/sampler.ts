@@ -1,14 +1,17 @@
 /** Gives the recorder one sample a second, and an event for each figure that is over its limit. */
 import type { Logger } from 'pino';
 import type { Alarm } from '../../shared/contract/common/alarms.ts';
-import type { UntimedSample } from '../../shared/contract/calls/recording.ts';
+import type { DutyFailure, UntimedSample } from '../../shared/contract/calls/recording.ts';
 import {
   probeMetricValue,
   type ClientServiceReport,
   clientServiceMetrics,
 } from '../../shared/contract/clients/serving.ts';
+import type { BackupProblem } from '../../shared/contract/services/backups.ts';
+import { standbyFailureOf } from '../../shared/judgement/standby-conditions.ts';
 import type { PaxosCoreStatus } from '../../paxos/interface.ts';
 import { LONG_EVENT_LOOP_PAUSE_MS, LONG_SYNC_MS } from '../../shared/contract/common/conditions.ts';
+import { LastingFailureLog } from './failure-log.ts';
 import { HostContextRecorder } from './host-context.ts';
 import type { NewRecorderEvent, FlightRecorder } from './recorder.ts';
 import type { RecorderSampleCounters, UnavailableReason } from './tally.ts';
@@ -57,12 +60,14 @@ export interface RecorderSamplerDeps {
     readonly isMemoryShort: boolean;
     readonly cgroupMemoryRatio: number | null;
     readonly serving: ClientServiceReport;
+    readonly backupProblem?: BackupProblem | null | undefined;
   };
 }
 
 export class RecorderSampler {
   readonly #deps: RecorderSamplerDeps;
   readonly #circumstances: HostContextRecorder;
+  readonly #failures: LastingFailureLog;
   readonly #reportedAtMs = new Map<NewRecorderEvent['kind'], number>();
   #sampledAtMs: number | null = null;
   /** Wall clock minus monotonic clock. */
@@ -71,6 +76,7 @@ export class RecorderSampler {
   constructor(deps: RecorderSamplerDeps) {
     this.#deps = deps;
     this.#circumstances = new HostContextRecorder(deps.recorder);
+    this.#failures = new LastingFailureLog(deps.recorder);
   }
 
   /** Call it after the tally's `onTick`, so that a pause is in the sample that covers it. `nowMs` is monotonic. */
@@ -93,7 +99,9 @@ export class RecorderSampler {
 
   #measure(nowMs: number): UntimedSample {
     const { recorder, tally, poll, self } = this.#deps;
-    const { core, isDiskFull, isMemoryShort, serving, ...sizes } = poll();
+    const { core, isDiskFull, isMemoryShort, serving, backupProblem, ...sizes } = poll();
+    // A node without a leader has old news.
+    this.#failures.take(serving, core.believedLeader === 0 ? [] : failingDuties(serving, backupProblem), nowMs);
     const { figures, traffic } = tally.clients.endSecond();
     if (traffic !== null) recorder.traffic(traffic);
     const spanMs = nowMs - (this.#sampledAtMs ?? nowMs);
@@ -137,6 +145,11 @@ export class RecorderSampler {
     this.#deps.recorder.event(event);
     this.#deps.logger.warn({ event: event.kind }, event.text);
   }
+}
+
+function failingDuties({ standby }: ClientServiceReport, backups: BackupProblem | null | undefined): DutyFailure[] {
+  const ofStandby = standby?.isFirstHand ? standbyFailureOf(standby) : null;
+  return [ofStandby ?? [], backups ? { condition: backups.condition, text: backups.text } : []].flat();
 }
 
 function* overLimits(measured: UntimedSample, failure: UnavailableReason | null): Generator<NewRecorderEvent> {

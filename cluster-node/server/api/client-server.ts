@@ -26,7 +26,7 @@ import { Http2Connection } from './transport/http2/connection.ts';
 import { readHttp2Preface } from './transport/http2/preface.ts';
 import { listenOnUnixSocket } from './transport/local-socket.ts';
 import { createSocketServer } from './transport/socket-server.ts';
-import { isAnonymous } from './identity/caller.ts';
+import { commonNameOf, isAnonymous } from './identity/caller.ts';
 
 export type ClientTls = TlsPems;
 
@@ -90,6 +90,7 @@ export function createClientServer(
     if (stages === null) return;
     const connection = new Http2Connection(socket, {
       onReady: () => onReady(socket),
+      onBreach: (error) => onRefused(remoteAddressOf(socket), 'protocol', { name: commonNameOf(socket), error }),
       onStream: (stream, headers) => {
         if (http.accepts(headers)) http.serveStream(stream, headers, stages);
         else serveGrpc(stream, headers, stages);
@@ -113,15 +114,17 @@ export function createClientServer(
   const newcomers = new PendingConnectionLimiter(server, {
     atMost: bounds.newcomers,
     deadlineMs: bounds.newcomerMs,
-    onTurnedAway: (address, _, { kind, bytesRead }) => {
-      if (bytesRead > 0) onRefused(address, kind);
+    onTurnedAway: (address, error, { kind, bytesRead }) => {
+      if (bytesRead > 0) onRefused(address, kind, { error });
     },
   });
-  watchHandshakes(server, {
-    onRefused,
-    onAlert: () => (meter.handshakeAlerts += 1),
-    wasTurnedAway: (raw) => newcomers.hasClosed(raw),
-  });
+  if (tlsTexts)
+    watchHandshakes(server, {
+      tls: tlsTexts,
+      onRefused,
+      onAlert: () => (meter.handshakeAlerts += 1),
+      wasTurnedAway: (raw) => newcomers.hasClosed(raw),
+    });
   const handshakes = new HandshakeQueue({
     start: (socket) => server.emit('connection', socket),
     connectedClients: () => pipeline.connectedClients(),

@@ -88,14 +88,16 @@ export class ServingMonitor {
     const standby = this.#deps.standby();
     const role = { ...(standby && { standby }), ...(freeze && { freeze }) };
     if (!isClosed) return { ...this.#reportOnClients(), ...role };
-    // Clients are refused on purpose.
+    // Serving nobody is no outage here, but a client that keeps calling needs other endpoints.
     const { stalledMs } = this.#stall;
+    const { clients } = this.#deps.meters.tally;
     return {
       probes: this.#prober.paths,
       servedMsAgo: null,
       refusal: null,
       refusesPuts: this.#refusesPuts(),
       stalledMs,
+      ...clients.lockouts.report(clients.nowMs(), { isClosed }),
       ...role,
       ...(awaitsSuccessor && { successorSilentMs: Math.round(performance.now() - port.standbyCalledAtMs) }),
     };
@@ -108,9 +110,9 @@ export class ServingMonitor {
   #reportOnClients(): ClientServiceReport {
     const { clients } = this.#deps.meters.tally;
     const counted = { ...clients.sample(0), series: clients.failureSeries() };
-    const failures = clients.lockouts.report(clients.nowMs());
     const expiringCertificates = clients.certificates.expiring();
     const refusal = mainClientRefusalIn(counted);
+    const failures = clients.lockouts.report(clients.nowMs(), { refusal: refusal?.reason });
     const standbysWithoutReceivers = this.#deps.port.outdatedStandbys.names();
     // A node that has just started knows no clients, so only an empty store proves that no client was ever served.
     const isUnused = counted.servedMsAgo === null && this.#revision <= 1;

@@ -27,6 +27,8 @@ const STALL_MS = 1000;
 const routineEvents: ReadonlySet<string> = new Set([
   'snapshotTaken',
   'alarmStands',
+  'clientFails',
+  'dutyStillFails',
   'busyNeighbour',
   'change',
   'slowSync',

@@ -1,4 +1,4 @@
-/** The conditions and signs of clients that ask for more than a setting or a limit allows. */
+/** The conditions and signs of clients that ask for more than a setting, a limit or a revocation allows. */
 import { describeClientLimitEffect } from '../contract/clients/client-limits.ts';
 import type { ClientFinding } from '../contract/clients/client-service.ts';
 import {
@@ -9,8 +9,9 @@ import {
   sumResourceUse,
 } from '../contract/clients/resource-use.ts';
 import { selectsKubeApiServer } from '../contract/clients/kubernetes.ts';
-import { kubeApiServersIn, activeClientLimitsIn } from '../contract/clients/serving.ts';
+import { kubeApiServersIn, activeClientLimitsIn, lastingFailuresIn } from '../contract/clients/serving.ts';
 import type { CauseName } from './causes/catalog.ts';
+import { adviceOnClientLimit } from './causes/client-advice.ts';
 import type { ClientDemand } from './causes/description.ts';
 import { type RequestRefusalKind, requestRefusalDescriptions } from './causes/refusals.ts';
 import {
@@ -67,6 +68,34 @@ export const clientDemandConditions = {
     says: ['limits a client', 'limited a client'],
   },
 } as const satisfies Record<string, HealthCondition>;
+
+/** An operator has decided on these refusals, so they leave the cluster healthy. But somebody must mend or stop the client. */
+export const intendedRefusalConditions = {
+  limitRefusesClient: {
+    rule: refusedOnPurpose('limited', (client) => `A limit keeps refusing the requests of ${client}.`),
+    health: 'note',
+    says: ['refuses a limited client', 'refused a limited client'],
+    advice: () => adviceOnClientLimit(null)[0],
+    remedies: ['showStatus'],
+    runbook: 'clients-not-served',
+  },
+  clientRevoked: {
+    rule: refusedOnPurpose('revoked', (client) => `A revoked certificate is still in use by ${client}.`),
+    health: 'note',
+    says: ['refuses a revoked client', 'refused a revoked client'],
+    advice: () => 'If the client should have access, issue a new certificate to it. Otherwise, stop the client.',
+    remedies: ['showAccess'],
+    runbook: 'clients-not-served',
+  },
+} as const satisfies Record<string, HealthCondition>;
+
+function refusedOnPurpose(failure: 'limited' | 'revoked', say: (client: string) => string): HealthCondition['rule'] {
+  return ({ nodes }) => {
+    const all = nodes.flatMap(({ report }) => lastingFailuresIn(report?.serving));
+    const errors = new Map(all.flatMap((one) => (one.failure === failure ? [[one.client, one.lastError]] : [])));
+    return Array.from(errors, ([part, lastError]) => ({ ...tenselessOccurrence(say(part)), part, lastError }));
+  };
+}
 
 /**
  * A limit is harmful if it makes requests fail. A block is meant to do that, so it is harmful only if it applies to a

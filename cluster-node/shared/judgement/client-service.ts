@@ -11,6 +11,7 @@ import {
   type ClientRefusal,
   type ClientServiceReport,
   clientServiceReportIn,
+  isIntended,
   isUnanswered,
 } from '../contract/clients/serving.ts';
 import {
@@ -59,11 +60,14 @@ export function judgeClientService(
     refusedPuts(nodes),
     stall(nodes),
     timedOutWrites(nodes),
-    failingClients(nodes, (failure) => failure !== 'revoked' && !isUnanswered(failure)),
+    failingClients(nodes, (failure) => !isIntended(failure) && !isUnanswered(failure)),
     strandedClients(nodes.length > 0 ? leaderless : []),
     refusedClients(nodes, servedMsAgo),
   ].toSorted((a, b) => Number(b.isStopped) - Number(a.isStopped));
-  const found = all.flatMap((one) => one.findings);
+  const general = all.flatMap((one) => one.findings);
+  // Most other findings make the requests of many clients time out.
+  const found =
+    general.length > 0 ? general : failingClients(nodes, isUnanswered).findings.filter(({ mayBeNew }) => mayBeNew);
   // If a kind of failure has findings that name clients, omit its general finding.
   const findings = [...Map.groupBy(found, ({ kind }) => kind).values()].flatMap((same) => {
     const named = same.filter(({ client }) => client !== undefined);
@@ -181,13 +185,16 @@ const kindOfFailure: Readonly<Partial<Record<ClientLockout['failure'], ClientFin
   rejected: 'invalid',
   timedOut: 'timedOut',
   unavailable: 'timedOut',
+  turnedAway: 'turnedAway',
+  overloaded: 'overloaded',
+  internal: 'internal',
 };
 
 function failingClients(nodes: readonly ServingNode[], counts: (failure: ClientLockout['failure']) => boolean): Judged {
   const findings = new Map<string, ClientFinding>();
   for (const { memberSlot, report } of nodes)
-    for (const one of [...(report?.failing ?? []), ...(report?.lockedOut ?? [])]) {
-      const { client, failure, rejection } = one;
+    for (const one of [...(report?.failing ?? []), ...(report?.refused ?? []), ...(report?.lockedOut ?? [])]) {
+      const { client, failure, rejection, lastError } = one;
       if (!counts(failure)) continue;
       const memberSlots = ascending([...(findings.get(client)?.memberSlots ?? []), memberSlot]);
       const isPartial = failure === 'rejected' || (!isUnanswered(failure) && report?.failing?.includes(one));
@@ -200,6 +207,8 @@ function failingClients(nodes: readonly ServingNode[], counts: (failure: ClientL
         failure,
         ...(rejection && { rejection }),
         ...(isPartial && { isPartial }),
+        ...(report?.refused?.includes(one) && { mayBeNew: true }),
+        ...(lastError !== undefined && { lastError }),
       });
     }
   return { findings: [...findings.values()], isStopped: false };

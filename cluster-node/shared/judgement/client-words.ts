@@ -66,6 +66,7 @@ const words: Readonly<Record<ClientFinding['kind'], Words>> = {
   },
   timedOut: { headlines: unanswered, reason: (at) => `Requests to ${at} time out` },
   internal: { headlines: refused, reason: (at) => `Requests to ${at} fail with internal errors` },
+  turnedAway: { headlines: refused, reason: (at) => `Clients call ${at}, which is a standby or frozen` },
   putsRefused: {
     headlines: ['Puts are refused.', 'Some puts are refused.'],
     reason: (at) => `Puts are refused at ${at} because of an alarm, the quota or an unfinished restore or recovery`,
@@ -84,13 +85,15 @@ export function clientServiceHeadline({ state, findings: [first] }: ClientServic
 
 /** One sentence. */
 export function describeClientFinding(finding: ClientFinding, nameOf: (slot: number) => string): string {
-  const { kind, memberSlots, seenBy, client, failure, rejection, isPartial } = finding;
+  const { kind, memberSlots, seenBy, client, failure, rejection, isPartial, mayBeNew } = finding;
   const at = formatList(memberSlots.map(nameOf));
   if (client !== undefined && failure !== undefined) {
-    if (kind === 'timedOut') return `${client} keeps calling ${at}, and its requests fail without a leader.`;
-    const what = isPartial
-      ? `Some requests of ${client} keep failing`
-      : `${client} was served before, and is now refused`;
+    if (kind === 'timedOut' && !mayBeNew)
+      return `${client} keeps calling ${at}, and its requests fail without a leader.`;
+    const what =
+      isPartial || mayBeNew
+        ? `${isPartial ? 'Some requests' : 'Requests'} of ${client} keep failing`
+        : `${client} was served before, and is now refused`;
     const why = failure === 'rejected' ? requestRefusalDescriptions[rejection ?? failure]?.why : failures[failure].text;
     return `${what} at ${at}: ${why}.`;
   }

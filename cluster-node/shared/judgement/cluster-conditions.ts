@@ -7,7 +7,7 @@ import { describeGrowthForecast, describeGrowthRate } from '../contract/common/g
 import { formatList, formatUtcText } from '../contract/common/wording.ts';
 import type { BackupProblem } from '../contract/services/backups.ts';
 import { adviceTextOf } from './causes/diagnosis.ts';
-import { causeSignOfRefusal, clientDemandConditions } from './client-conditions.ts';
+import { causeSignOfRefusal, clientDemandConditions, intendedRefusalConditions } from './client-conditions.ts';
 import { REQUESTS_STALLED_AFTER_MS } from './client-service.ts';
 import { clientServiceHeadline, describeClientFinding } from './client-words.ts';
 import {
@@ -181,6 +181,7 @@ export const warningConditions = {
         .map((ofClients) => ({
           ...tenselessOccurrence(describeClientFinding(ofClients, nodeNameLookup(now))),
           ofClients,
+          lastError: ofClients.lastError,
           sign: causeSignOfRefusal(ofClients, now),
         })),
     health: 'warn',
@@ -339,17 +340,7 @@ export const warningConditions = {
       `Check the charts to see whether keys, leases or the history are growing. ${adviceTextOf('quotaReached', places)}`,
     runbook: 'quota-reached',
   },
-  clientRevoked: {
-    rule: clusterHealthRule(({ nodes }) => {
-      const refused = nodes.flatMap(({ report }) => report?.serving.lockedOut ?? []);
-      const names = new Set(refused.filter(({ failure }) => failure === 'revoked').map(({ client }) => client));
-      return (
-        names.size > 0 && tenselessOccurrence(`A revoked certificate is still in use by ${formatList([...names])}.`)
-      );
-    }),
-    health: 'note',
-    says: ['refuses a revoked client', 'refused a revoked client'],
-  },
+  ...intendedRefusalConditions,
 } as const satisfies Record<string, HealthCondition>;
 
 function ofBackups(condition: BackupProblem['condition']) {

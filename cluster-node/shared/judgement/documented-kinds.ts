@@ -80,6 +80,8 @@ const table: Readonly<Partial<Record<HealthConditionName, DocumentedKinds>>> = {
   clientCertificateExpiring: { incident: ['certificates', 'warn'], diagnosis: ['certificatesExpiring', 'warn'] },
   limitFailsRequests: { diagnosis: ['clientsFail', 'warn'] },
   quotaFilling: { incident: ['growth', 'warn'] },
+  limitRefusesClient: { incident: ['clientsImpaired', 'warn'] },
+  clientRevoked: { incident: ['clientsImpaired', 'warn'] },
 };
 
 export const documentedKindsOf = (condition: HealthConditionName): DocumentedKinds => table[condition] ?? {};

@@ -37,8 +37,9 @@ export function healthHeadlineOf(verdict: HealthVerdict, ifServed: string): stri
 export function describeMainCause(verdict: HealthVerdict): string | null {
   const cause = mainCauseOf(verdict);
   if (cause === undefined) return null;
-  const { client, isPartial } = cause.ofClients ?? {};
-  if (client !== undefined) return isPartial ? `requests of ${client} keep failing` : `${client} is locked out`;
+  const { client, isPartial, mayBeNew } = cause.ofClients ?? {};
+  if (client !== undefined)
+    return isPartial || mayBeNew ? `requests of ${client} keep failing` : `${client} is locked out`;
   const alike = verdict.findings.flatMap(({ condition, node }) => (condition === cause.condition && node) || []);
   const nodes = cause.diagnosis && (cause.diagnosis.isShared || !cause.node) ? cause.diagnosis.nodes : alike;
   const names = [...new Set(nodes.map(({ name }) => name))];

@@ -237,6 +237,7 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
     'warn Fine, but the cluster has a limit that makes requests fail.',
   ],
   clientLimited: [[serving({ limits: [{ client: 'shop', rate: 0, remainingMs: 1000, failed: 9 }] })], 'ok Fine.'],
+  limitRefusesClient: [[serving({ refused: [{ client: 'shop', failure: 'limited' }] })], 'ok Fine.'],
   clientRevoked: [[lockedOut('revoked')], 'ok Fine.'],
 };
 

@@ -1,4 +1,5 @@
 /** The conditions of a standby, and of a cluster that a standby has frozen. */
+import type { DutyFailure } from '../contract/calls/recording.ts';
 import { CLIENT_ARRIVAL_MS } from '../contract/clients/client-arrival.ts';
 import type { FormerSource } from '../contract/clients/former-source.ts';
 import { formatServiceParts } from '../contract/clients/service-summary.ts';
@@ -68,12 +69,22 @@ export function describeStandby(situation: Pick<ClusterSituation, 'nodes'>): [st
   ];
 }
 
-function following(find: (report: StandbyReport) => string | false | null): HealthCondition['rule'] {
+/** null: the standby keeps up with its source, or is no standby any more. */
+export function standbyFailureOf({ stage, stop, lagMs, source, failure }: StandbyReport): DutyFailure | null {
+  if (!isStandbyStage(stage)) return null;
+  const lastError = failure ?? undefined;
+  if (stop !== null)
+    return { condition: 'standbyStopped', text: `${STANDBY_STOP_TEXTS[stop]} The standby keeps its data.`, lastError };
+  if (lagMs !== null && lagMs < STANDBY_BEHIND_AFTER_MS) return null;
+  return { condition: 'standbyBehind', text: `The standby may lack the latest writes of ${source}.`, lastError };
+}
+
+function following(condition: DutyFailure['condition']): HealthCondition['rule'] {
   return clusterHealthRule((now) => {
     const report = reportOf(now);
     // Without a quorum the standby cannot follow, which has its own condition.
-    const text = now.quorum.hasQuorum && report && isStandbyStage(report.stage) && find(report);
-    return text ? tenselessOccurrence(text) : null;
+    const found = now.quorum.hasQuorum && report ? standbyFailureOf(report) : null;
+    return found?.condition === condition && { ...tenselessOccurrence(found.text), lastError: found.lastError };
   });
 }
 
@@ -129,8 +140,6 @@ function unfrozenPredecessorsOf({ replaced, quorum }: ClusterSituation): Conditi
     `This cluster has replaced ${names}, but lacks the writes that are still accepted there. To freeze ${names}, restart a node there from a console.`,
   );
 }
-
-const failureOf = ({ failure }: StandbyReport) => (failure === null ? '' : ` The last attempt failed: ${failure}.`);
 
 /** A node that has not heard of the first client yet must not outweigh one that has. */
 function clientsAwaitedMsOf({ nodes }: ClusterSituation): number {
@@ -254,7 +263,7 @@ export const standbyConditions = {
     runbook: 'clients-not-served',
   },
   standbyStopped: {
-    rule: following(({ stop }) => stop && `${STANDBY_STOP_TEXTS[stop]} The standby keeps its data.`),
+    rule: following('standbyStopped'),
     health: 'warn',
     says: ['has stopped following its source', 'had stopped following its source'],
     advice: () =>
@@ -289,11 +298,7 @@ export const standbyConditions = {
     runbook: 'site-lost',
   },
   standbyBehind: {
-    rule: following((report) => {
-      const { stop, lagMs, source } = report;
-      if (stop !== null || (lagMs !== null && lagMs < STANDBY_BEHIND_AFTER_MS)) return null;
-      return `The standby may lack the latest writes of ${source}.${failureOf(report)}`;
-    }),
+    rule: following('standbyBehind'),
     health: 'warn',
     says: ['is falling behind its source', 'fell behind its source'],
     advice: () =>

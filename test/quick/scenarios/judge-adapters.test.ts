@@ -304,6 +304,7 @@ const examples: Record<HealthConditionName, Example> = {
     nodes: [serving({ limits: [{ client: 'shop', rate: 0, remainingMs: 1000 }] })],
     gaps: { record: 'The audit log has the limits.' },
   },
+  limitRefusesClient: { nodes: [serving({ refused: [{ client: 'shop', failure: 'limited' }] })] },
   clientRevoked: lockedOut('revoked'),
 };
 

@@ -155,7 +155,9 @@ test('a denied lock and a granted lease do not hide that a client has lost its p
     call('api', { error: { ...authErrors.permissionDenied, code: grpcCode.unknown } });
     new MeteredCall(meter, grant, { key: clientKey(client), client }).succeeded();
   }
-  expect(meter.lockouts.read(nowMs)).toEqual([{ client: 'api at 10.0.0.1', failure: 'denied' }]);
+  expect(meter.lockouts.report(nowMs).lockedOut).toMatchObject([
+    { client: 'api at 10.0.0.1', failure: 'denied', lastError: expect.stringMatching(/^KV.\w+: .*permission denied$/) },
+  ]);
 });
 
 const put = new GrpcMethodMeter('/etcdserverpb.KV/Put', { type: 'unary', isTimed: true });

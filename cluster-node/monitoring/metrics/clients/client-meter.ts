@@ -31,6 +31,7 @@ import { ClientFailureTracker, type ClientFailureRun, WriteFailureMonitor } from
 import { ClientLockoutTracker } from './lockouts.ts';
 import type { GrpcMethodMeter } from './method-meter.ts';
 import { PresentedCertificates } from './presented-certificates.ts';
+import type { HandshakeDetails } from './refused-clients.ts';
 import { TrafficWindow } from './traffic-window.ts';
 import { type ClientResourceUse, topResourceUsers } from '../../../shared/contract/clients/resource-use.ts';
 import { ClientNeedsTracker } from './needs.ts';
@@ -93,6 +94,8 @@ export class ClientMeter implements CallMetricsSink {
     const { method } = call;
     this.#total.add(outcome, call.receivedBytes, call.sentBytes);
     const client = this.#window.add(call, outcome, nowMs);
+    // A renewal that a limit merges with another one has no error.
+    if (outcome === 'limited' && call.error !== undefined) this.lockouts.failed(call, outcome, nowMs);
     if (outcome === 'limited' || (outcome === null && !call.isDelivering)) return;
     if (call.isWrite) this.writes.take(outcome, nowMs, nowMs - call.startedAtMs);
     // Console calls need no login, so they may succeed while every client is refused. They do not count as client calls.
@@ -135,10 +138,11 @@ export class ClientMeter implements CallMetricsSink {
     this.#window.addConflict({ ...conflict, count: 1 });
   }
 
-  onHandshakeRefused(address: string, reason: HandshakeRefusal, name = ''): void {
+  onHandshakeRefused(address: string, reason: HandshakeRefusal, { name = '', ...seen }: HandshakeDetails = {}): void {
     const client = { address, certificate: null, user: null };
     const claimed = { ...client, certificate: name.slice(0, MAX_NAME) || null };
-    this.lockouts.failed({ who: { key: clientKey(claimed), client: claimed }, isWrite: false }, reason, this.nowMs());
+    const who = { key: clientKey(claimed), client: claimed };
+    this.lockouts.failed({ who, isWrite: false, ...seen }, reason, this.nowMs());
     const { refusedHandshakes, standing } = this.#window.client({ key: clientKey(client), client });
     for (const counts of [this.#refused, refusedHandshakes]) counts[reason] = (counts[reason] ?? 0) + 1;
     // A revoked certificate is meant to be refused, so this does not count as a client failure.

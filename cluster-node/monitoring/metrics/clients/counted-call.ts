@@ -49,6 +49,18 @@ const rejections = new Map<string, RejectionReason>([
   [etcdErrors.duplicateKey.message, 'duplicateKey'],
 ]);
 
+/** The other messages of rejected requests may quote a key or a value. */
+const fixedMessages = new Set([...Object.values(etcdErrors), ...Object.values(authErrors)].map((one) => one.message));
+const GAVE_UP = 'the client gave up waiting';
+
+/** A stage refuses or delays a call on purpose, but the client gets another status or leaves before it gets any. */
+export interface DeliberateRefusal {
+  readonly outcome: 'turnedAway' | 'unauthenticated';
+  readonly error: string;
+  /** The client that the caller claims to be. */
+  readonly who?: KeyedClient | undefined;
+}
+
 /** A client with its `clientKey`. */
 export interface KeyedClient {
   readonly key: string;
@@ -73,7 +85,7 @@ export interface CallMetricsSink {
 
 export class MeteredCall {
   readonly method: GrpcMethodMeter;
-  readonly who: KeyedClient;
+  who: KeyedClient;
   /** The number of calls on its connection so far, including this one. */
   readonly ordinal: number;
   /** When the call arrived, or when a limit admitted it. */
@@ -96,6 +108,10 @@ export class MeteredCall {
   compactsAt: number | null = null;
   /** Why the current request was rejected. undefined: it was not, or its error has no reason of its own. */
   rejection: RejectionReason | undefined = undefined;
+  /** The message of the current request's failure. It has no key or value. */
+  error: string | undefined = undefined;
+  /** If the call does not succeed, it counts as this refusal. */
+  refusal: DeliberateRefusal | null = null;
   /** Bytes that the meter has not counted yet. */
   receivedBytes = 0;
   sentBytes = 0;
@@ -141,10 +157,9 @@ export class MeteredCall {
 
   /** A request within a stream, such as a new watcher or a renewal, counts like a call. null: it succeeded. */
   answered(error: EtcdError | null): void {
-    if (error !== null) this.rejection = rejections.get(error.message);
-    this.#count(error === null ? 'ok' : callOutcomeOf(error));
+    this.#count(error === null ? 'ok' : this.#takeError(error));
     this.isLimited = false;
-    this.rejection = undefined;
+    this.rejection = this.error = undefined;
   }
 
   note(kind: ClientEventKind, count = 1): void {
@@ -165,8 +180,8 @@ export class MeteredCall {
   failed(error: EtcdError): void {
     // A stopping node redirects its streams to another node.
     const isSentOn = !this.method.isTimed && error.message === etcdErrors.stopped.message;
-    this.rejection = rejections.get(error.message);
-    this.#end(error.code, isSentOn ? 'cancelled' : callOutcomeOf(error));
+    const outcome = this.#takeError(error);
+    this.#end(error.code, this.#takeRefusal() ?? (isSentOn ? 'cancelled' : outcome));
   }
 
   /** The client has left. `timeoutMs` is its deadline. */
@@ -174,10 +189,25 @@ export class MeteredCall {
     if (this.#sink === null) return;
     const waitedMs = this.#sink.nowMs() - this.startedAtMs;
     const isLate = this.method.isTimed && waitedMs >= Math.min(GIVEN_UP_MS, DEADLINE_SHARE * timeoutMs);
-    if (this.method.isTimed && !this.isLimited) this.note('abandonedCalls');
+    if (this.method.isTimed && !this.isLimited && this.refusal === null) this.note('abandonedCalls');
     this.departure = isLate ? 'timedOut' : 'cancelled';
-    this.#end(isLate ? grpcCode.deadlineExceeded : grpcCode.cancelled, this.departure);
+    this.error = GAVE_UP;
+    this.#end(isLate ? grpcCode.deadlineExceeded : grpcCode.cancelled, this.#takeRefusal() ?? this.departure);
     this.onDeparture?.(this.proposal);
+  }
+
+  #takeError(error: EtcdError): CallOutcome {
+    const outcome = callOutcomeOf(error);
+    this.rejection = rejections.get(error.message);
+    this.error = outcome === 'rejected' && !fixedMessages.has(error.message) ? undefined : error.message;
+    return outcome;
+  }
+
+  #takeRefusal(): CallOutcome | undefined {
+    if (this.refusal === null) return undefined;
+    this.who = this.refusal.who ?? this.who;
+    this.error = this.refusal.error;
+    return this.refusal.outcome;
   }
 
   #end(code: number, outcome: CallOutcome | null): void {

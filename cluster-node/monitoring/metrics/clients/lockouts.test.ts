@@ -8,6 +8,9 @@ function who(certificate: string | null, user: string | null = null, address = '
   return { who: { key: clientKey(client), client }, isWrite: false };
 }
 
+const lockedOutAt = (lockouts: ClientLockoutTracker, nowMs: number) =>
+  (lockouts.report(nowMs).lockedOut ?? []).map(({ client, failure }) => ({ client, failure }));
+
 /** The shop is served for 5 s, and a monitor at its address all the time. Then somebody is refused for 5 s. */
 function afterRefusing(refused: ReturnType<typeof who>, kind: ClientFailureKind, isShopServed = false) {
   const lockouts = new ClientLockoutTracker();
@@ -28,16 +31,16 @@ it.each([
   [who('laptop'), 'revoked', 'laptop at 10.0.0.9'],
 ] as const)('refusal %# is reported with its client until the client stops trying', (refused, failure, client) => {
   const lockouts = afterRefusing(refused, failure);
-  expect([lockouts.read(10_000), lockouts.read(20_001)]).toEqual([[{ client, failure }], []]);
+  expect([lockedOutAt(lockouts, 10_000), lockedOutAt(lockouts, 20_001)]).toEqual([[{ client, failure }], []]);
 });
 
 it('no lockout is reported for an unknown client, for a borrowed name, or during an outage', () => {
   const stranger = afterRefusing(who('scanner'), 'untrusted');
-  expect([stranger.read(10_000), stranger.refusesOnlyStrangers]).toEqual([[], true]);
-  expect(afterRefusing(who(null, null, '10.9.9.9'), 'noCertificate').read(10_000)).toEqual([]);
-  expect(afterRefusing(who('shop', 'bob'), 'denied').read(10_000)).toEqual([]);
-  expect(afterRefusing(who('shop'), 'untrusted', true).read(10_000)).toEqual([]);
-  expect(afterRefusing(who('shop', 'ann'), 'unavailable').read(10_000)).toEqual([]);
+  expect([lockedOutAt(stranger, 10_000), stranger.refusesOnlyStrangers]).toEqual([[], true]);
+  expect(lockedOutAt(afterRefusing(who(null, null, '10.9.9.9'), 'noCertificate'), 10_000)).toEqual([]);
+  expect(lockedOutAt(afterRefusing(who('shop', 'bob'), 'denied'), 10_000)).toEqual([]);
+  expect(lockedOutAt(afterRefusing(who('shop'), 'untrusted', true), 10_000)).toEqual([]);
+  expect(lockedOutAt(afterRefusing(who('shop', 'ann'), 'unavailable'), 10_000)).toEqual([]);
 });
 
 it('a locked-out client is reported among 1,000 unknown clients, until it is served again', () => {
@@ -45,9 +48,9 @@ it('a locked-out client is reported among 1,000 unknown clients, until it is ser
   lockouts.served(who('shop'), 0);
   for (let count = 0; count < 1000; count++) lockouts.failed(who(`stranger ${count}`), 'untrusted', 0);
   for (const atMs of [1000, 3000, 5000]) lockouts.failed(who('shop'), 'expired', atMs);
-  expect([lockouts.read(5000).length, lockouts.refusesOnlyStrangers]).toEqual([1, false]);
+  expect([lockedOutAt(lockouts, 5000).length, lockouts.refusesOnlyStrangers]).toEqual([1, false]);
   lockouts.served(who('shop'), 6000);
-  expect(lockouts.read(6000)).toEqual([]);
+  expect(lockedOutAt(lockouts, 6000)).toEqual([]);
 });
 
 it('a client whose writes are denied is reported as locked out although its reads succeed', () => {
@@ -58,7 +61,7 @@ it('a client whose writes are denied is reported as locked out although its read
     lockouts.served(who('shop'), atMs);
     lockouts.failed(write, 'denied', atMs);
   }
-  expect(lockouts.read(5000)).toEqual([{ client: 'shop at 10.0.0.9', failure: 'denied' }]);
+  expect(lockedOutAt(lockouts, 5000)).toEqual([{ client: 'shop at 10.0.0.9', failure: 'denied' }]);
 });
 
 it.each([
@@ -115,7 +118,7 @@ it.each([
     lockouts.failed({ ...who('shop'), isWrite }, 'timedOut', atMs);
     lockouts.served(who('shop'), atMs);
   }
-  expect(lockouts.report(5000).failing).toEqual(failing);
+  expect(lockouts.report(5000).failing?.map(({ client, failure }) => ({ client, failure }))).toEqual(failing);
   lockouts.served({ ...who('shop'), isWrite: true }, 6000);
   expect(lockouts.report(6000)).toEqual({});
 });

@@ -5,13 +5,21 @@
  * answers only what its operator needs.
  */
 import { rootOnly } from '../../../kv/admin/rights.ts';
+import type { DeliberateRefusal } from '../../../monitoring/metrics/clients/counted-call.ts';
 import { REVISION_REQUEST } from '../../../shared/contract/clients/revision-request.ts';
 import { LOCAL_SNAPSHOT_METHOD } from '../../../shared/contract/cluster/snapshot-preamble.ts';
 import { type ClientApiBackend, MAX_CALL_TIMEOUT_MS } from '../backend/backend.ts';
 import { budgetExhaustedError, rethrowAsGrpcError, tryAnotherNodeError } from '../transport/grpc/errors.ts';
 import type { BidiHandler } from '../transport/grpc/methods.ts';
 import type { ApiCaller } from './caller.ts';
-import type { BidiMethod, BidiStream, GrpcMethods, StreamingMethod, UnaryMethod } from './identified-call.ts';
+import type {
+  BidiMethod,
+  BidiStream,
+  GrpcMethods,
+  IdentifiedCall,
+  StreamingMethod,
+  UnaryMethod,
+} from './identified-call.ts';
 
 /** These methods check permissions themselves, because the request decides what is needed. */
 const SELF_CHECKING = [
@@ -43,6 +51,10 @@ const isStandbyGreeting = (path: string, request: Uint8Array) =>
   path === '/etcdserverpb.Auth/Authenticate' ||
   (path === '/etcdserverpb.KV/Range' && Buffer.compare(request, REVISION_REQUEST) === 0);
 
+const closedBecause = (error: string): DeliberateRefusal => ({ outcome: 'turnedAway', error });
+const AS_STANDBY = closedBecause('this cluster is a standby, and serves no clients until it is promoted');
+const AS_FROZEN = closedBecause('a standby has frozen this cluster, in order to serve its clients');
+
 /** Overhead in bytes of one waiting message. */
 const MESSAGE_BYTES = 256;
 
@@ -53,11 +65,15 @@ export function withPermissionChecks(
   const catchUp = (caller: ApiCaller, timeoutMs: number) =>
     backend.readBarrier(Math.min(timeoutMs, MAX_CALL_TIMEOUT_MS), caller).catch(rethrowAsGrpcError);
   /** What a call must wait for; null: nothing. */
-  const waitFor = (caller: ApiCaller, timeoutMs: number, isServing: boolean): Promise<void> | null =>
-    isServing && caller.isTurnedAway
-      ? Promise.reject(tryAnotherNodeError())
-      : waitForNode(caller, timeoutMs, isServing);
-  const waitForNode = (caller: ApiCaller, timeoutMs: number, isServing: boolean): Promise<void> | null => {
+  const waitFor = (call: IdentifiedCall, timeoutMs: number, isServing: boolean): Promise<void> | null =>
+    isServing && call.caller.isTurnedAway ? turnAway(call) : waitForNode(call, timeoutMs, isServing);
+  const turnAway = ({ caller, counted }: IdentifiedCall) => {
+    // A standby that its source turns away reports that itself.
+    if (!caller.claimsToBeStandby)
+      counted.refusal = backend.isFreezing || backend.machine.admin.freeze ? AS_FROZEN : AS_STANDBY;
+    return Promise.reject(tryAnotherNodeError());
+  };
+  const waitForNode = ({ caller }: IdentifiedCall, timeoutMs: number, isServing: boolean): Promise<void> | null => {
     const admission = isServing ? backend.admission() : null;
     if (admission !== null)
       return admission.then(() => (caller.isAhead ? catchUp(caller, timeoutMs) : undefined), rethrowAsGrpcError);
@@ -71,16 +87,14 @@ export function withPermissionChecks(
       };
       return (request, call) => {
         const wait = call.caller.claimsToBeStandby && isStandbyGreeting(path, request) ? waitForNode : waitFor;
-        return (
-          wait(call.caller, call.timeoutMs, isServing)?.then(() => checked(request, call)) ?? checked(request, call)
-        );
+        return wait(call, call.timeoutMs, isServing)?.then(() => checked(request, call)) ?? checked(request, call);
       };
     }),
     streams: wrap(
       streams,
       (method, { needsRoot, isServing }): StreamingMethod =>
         async (request, caller, counted) => {
-          const ready = waitFor(caller, MAX_CALL_TIMEOUT_MS, isServing);
+          const ready = waitFor({ caller, counted }, MAX_CALL_TIMEOUT_MS, isServing);
           if (ready !== null) await ready;
           if (needsRoot) caller.require(rootOnly);
           return method(request, caller, counted);
@@ -90,7 +104,7 @@ export function withPermissionChecks(
       if (needsRoot) throw new Error('a bidirectional call must check permissions itself');
       return (bidiCall) => {
         const handler = method(bidiCall);
-        const ready = waitFor(bidiCall.caller, MAX_CALL_TIMEOUT_MS, isServing);
+        const ready = waitFor(bidiCall, MAX_CALL_TIMEOUT_MS, isServing);
         return ready === null ? handler : bufferUntilReady(ready, bidiCall, handler);
       };
     }),

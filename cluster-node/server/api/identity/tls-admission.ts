@@ -6,7 +6,13 @@ import { isCertificateRevoked, EMPTY_TRUST_STORE, nodeIdsOf } from '../../../sha
 import { remoteAddressOf } from '../../net/address.ts';
 import { parseCertificates, isSignedByAny, presentedChainOf, type TlsPems } from '../../net/current-tls.ts';
 import { commonNameOf, isAnonymous } from './caller.ts';
-import { type OnRefusedHandshake, verificationFlawOf } from './refused-handshakes.ts';
+import {
+  certificateErrorOf,
+  isProbe,
+  lackedNameOf,
+  type OnRefusedHandshake,
+  verificationFlawOf,
+} from './refused-handshakes.ts';
 
 const NODE_ID = /^n-[a-z0-9]{8}$/;
 
@@ -36,7 +42,9 @@ export function createTlsAdmission(
     const refusal = isAnonymous(socket) ? ofAnonymous : (verificationFlawOf(socket) ?? refusalOf(socket, trust));
     if (refusal === null && (nodeId === null || isMember(nodeId))) return true;
     // A removed node that still runs keeps probing this port. It is no client, so it is not reported as locked out.
-    if (refusal !== null) onRefused(remoteAddressOf(socket), refusal, commonNameOf(socket));
+    if (refusal !== null && !isProbe(socket))
+      onRefused(remoteAddressOf(socket), refusal, { name: commonNameOf(socket), error: certificateErrorOf(socket) });
+    open.delete(socket);
     socket.destroy();
     return false;
   };
@@ -49,7 +57,12 @@ export function createTlsAdmission(
   });
   const admits = (socket: TLSSocket) => {
     open.add(socket);
-    socket.on('close', () => open.delete(socket));
+    const address = remoteAddressOf(socket);
+    socket.on('close', () => {
+      // Some clients check the node's name only after the handshake, and then hang up.
+      const lacked = open.delete(socket) && socket.bytesRead === 0 && lackedNameOf(socket, texts);
+      if (lacked) onRefused(address, 'aborted', { name: commonNameOf(socket), ...lacked });
+    });
     return admitOrClose(socket);
   };
   return { admits, recheck };

@@ -136,3 +136,17 @@ it('the login queue refuses none of 1,000 correct logins that arrive together', 
   await vi.advanceTimersByTimeAsync(1000 * HASH_MS);
   expect(new Set(await outcomes)).toEqual(new Set(['right']));
 });
+
+it('tells a login why it is delayed: for a password that is known to be wrong, or for earlier failures', async () => {
+  const queue = new LoginQueue(() => Date.now());
+  const reasonsOf = async (credentials: string) => {
+    const reasons = new Set<string>();
+    const attempt = { address: BALANCER, user: 'worker', isCallerGone: () => false, isRight: async () => false };
+    void queue.check({ ...attempt, credentials, onDelayed: (why) => reasons.add(why) });
+    await vi.advanceTimersByTimeAsync(60);
+    return [...reasons];
+  };
+  expect([await reasonsOf('old'), await reasonsOf('old')]).toEqual([[], ['wrong']]);
+  for (let guess = 0; guess < 20; guess++) await reasonsOf(`guess ${guess}`);
+  expect(await reasonsOf('new')).toEqual(['suspect']);
+});

@@ -31,6 +31,8 @@ export interface LoginAttempt {
   readonly credentials: string;
   readonly isCallerGone: () => boolean;
   readonly isRight: () => Promise<boolean>;
+  /** The queue holds the login back on purpose: its password is known to be wrong, or earlier logins have failed. */
+  readonly onDelayed?: (why: 'wrong' | 'suspect') => void;
 }
 
 /** `unchecked`: the login has waited too long, had to make room, or its caller has gone. */
@@ -120,7 +122,8 @@ export class LoginQueue {
     this.#failures.address.add(address);
   }
 
-  #refuseRepeat({ resolve }: Waiting, digest: string): void {
+  #refuseRepeat({ resolve, attempt }: Waiting, digest: string): void {
+    attempt.onDelayed?.('wrong');
     this.#failures.credentials.add(digest);
     if (this.#delayedRepeats >= MAX_DELAYED_REPEATS) return resolve('wrong');
     this.#delayedRepeats += 1;
@@ -138,7 +141,7 @@ export class LoginQueue {
     const { pair: ofPair, user: ofUser, address: ofAddress } = this.#failures;
     let best: { pair: Pair; suspicion: number; address: number } | undefined;
     for (const pair of this.#pairs.values()) {
-      if (this.#throttles.pair.waitMs(pair.key) > 0 || this.#throttles.address.waitMs(pair.address) > 0) continue;
+      if (this.#isThrottled(pair)) continue;
       // A user's failures count, or one mistyped password would wait behind each address of a flood. They count less
       // than the pair's own, so that the user who is being guessed can still log in.
       const suspicion = ofPair.countOf(pair.key) + Math.log2(1 + ofUser.countOf(pair.user));
@@ -148,6 +151,10 @@ export class LoginQueue {
         best = { pair, suspicion, address };
     }
     return best?.pair;
+  }
+
+  #isThrottled({ key, address }: Pair): boolean {
+    return this.#throttles.pair.waitMs(key) > 0 || this.#throttles.address.waitMs(address) > 0;
   }
 
   #makeRoom(): void {
@@ -183,6 +190,7 @@ export class LoginQueue {
 
   #onPoll(): void {
     for (const pair of this.#pairs.values()) {
+      if (this.#isThrottled(pair)) for (const { attempt } of pair.waiting) attempt.onDelayed?.('suspect');
       const overdueBeforeMs = this.#failures.pair.countOf(pair.key) > 0 ? this.#nowMs() - MAX_WAIT_MS : -Infinity;
       for (const [at, { attempt, sinceMs }] of [...pair.waiting.entries()].reverse())
         if (sinceMs <= overdueBeforeMs || attempt.isCallerGone()) this.#take(pair, at).resolve('unchecked');

@@ -11,6 +11,7 @@ import {
   callOutcomeNames,
   handshakeRefusalNames,
 } from '../clients/client-calls.ts';
+import { clientLockoutSchema } from '../clients/serving.ts';
 import { clientTrafficSchema } from '../clients/traffic.ts';
 import { exitReasonSchema } from '../common/exit-codes.ts';
 import { observedChangeSchema } from '../common/observed-change.ts';
@@ -152,6 +153,7 @@ export const nodeMetricAggregations = {
   tcpOutOfOrder: 'sum',
   /** Why the requests of the client in `lockout` are rejected. Read it with `rejectionReasonOf`. */
   rejection: 'last',
+  turnedAwayCalls: 'sum',
 } as const satisfies Record<string, MetricAggregation>;
 
 /** What a node measures of each other member. */
@@ -312,6 +314,18 @@ const massDeletionSchema = z.object({
 });
 export type MassDeletion = z.infer<typeof massDeletionSchema>;
 
+/** A standby does not follow its source, or backups or log archiving fail. */
+const dutyFailureSchema = z.object({
+  condition: z.enum(['standbyStopped', 'standbyBehind', 'backupFailed', 'backupOverdue']),
+  /** Whole sentences. */
+  text: stringOf('text'),
+  lastError: lastErrorSchema,
+});
+export type DutyFailure = z.infer<typeof dutyFailureSchema>;
+
+/** A client or a duty that keeps failing is recorded again at this interval, so a reader need not search further back. */
+export const FAILURE_REPEAT_MS = 240_000;
+
 /** Events that only the recorder has. It also keeps every `NodeEvent`. */
 export type RecorderEventKind =
   | 'runBegan'
@@ -330,6 +344,10 @@ export type RecorderEventKind =
   | 'change'
   | 'hostFinding'
   | 'hostMended'
+  | 'clientFails'
+  | 'dutyFailed'
+  | 'dutyStillFails'
+  | 'dutyResumed'
   | 'recordLost';
 
 export const recordedEventSchema = z.object({
@@ -357,6 +375,10 @@ export const recordedEventSchema = z.object({
   change: observedChangeSchema.optional().catch(undefined),
   /** Only `hostFinding` and `hostMended` have this. */
   finding: hostFindingSchema.optional().catch(undefined),
+  /** Only `clientFails` has this. */
+  lockout: clientLockoutSchema.optional().catch(undefined),
+  /** Only `dutyFailed`, `dutyStillFails` and `dutyResumed` have this. */
+  duty: dutyFailureSchema.optional().catch(undefined),
   /** Fields of a `NodeEvent`, as the admin socket gives them. */
   boot: z.number().optional(),
   ...nodeEventSchema.omit({ atUnixMs: true, kind: true, text: true }).partial().shape,

@@ -37,8 +37,10 @@ export const callOutcomes = {
   timedOut: { isFailure: true, text: 'timed out' },
   /** An internal error, or the alarm CORRUPT. */
   internal: { isFailure: true, text: 'internal error' },
-  /** Refused by a limit that an operator has set, so it raises no alert. */
+  /** Refused by a limit that an operator has set, so the cluster is not at fault. */
   limited: { isFailure: false, text: 'refused by a limit' },
+  /** The cluster is a standby, or a standby has frozen it. */
+  turnedAway: { isFailure: true, text: 'cluster closed to clients' },
 } as const;
 export type CallOutcome = keyof typeof callOutcomes;
 

@@ -9,14 +9,14 @@ export const CONSOLE_MEMBER_SLOT = 0;
 export type ConsoleProbePath = ProbedPath & { readonly isThroughSsh?: boolean };
 
 export const clientFindingSchema = z.object({
-  /** A probe failure, a reason for refusing clients, puts refused by a node, a stalled leader, or invalid writes. */
-  kind: z.enum([...probeFailures, ...clientRefusalReasons, 'putsRefused', 'stalled', 'invalid']),
+  /** A probe failure, a reason for refusing clients, puts refused by a node, a stalled leader, invalid writes, or a closed cluster. */
+  kind: z.enum([...probeFailures, ...clientRefusalReasons, 'putsRefused', 'stalled', 'invalid', 'turnedAway']),
   /** The affected nodes. */
   memberSlots: z.array(z.number().int()),
   /** The members whose probes fail. Empty for the other kinds. */
   seenBy: z.array(z.number().int()),
   /**
-   * `client` names a client that was served before, and `failure` says how it is refused. Missing: the finding is about
+   * `client` names a client that keeps failing, and `failure` says how it is refused. Missing: the finding is about
    * all clients.
    */
   client: z.string().optional(),
@@ -24,6 +24,9 @@ export const clientFindingSchema = z.object({
   rejection: rejectionReasonSchema,
   /** The other requests of `client` succeed. */
   isPartial: z.boolean().optional(),
+  /** It is unknown whether `client` was served before, or still is in part. */
+  mayBeNew: z.boolean().optional(),
+  lastError: z.string().optional(),
 });
 export type ClientFinding = z.infer<typeof clientFindingSchema>;
 

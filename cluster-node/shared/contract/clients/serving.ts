@@ -3,6 +3,7 @@
  * judgement/client-service.ts evaluates both.
  */
 import * as z from 'zod';
+import { lastErrorSchema } from '../common/last-error.ts';
 import { stringOf } from '../common/string-kinds.ts';
 import { type ProbePathState, probePathStates, probedPathSchema } from './probes.ts';
 import { type Client, clientSchema } from './client-calls.ts';
@@ -47,9 +48,17 @@ export const clientLockoutFailures = [
   'rejected',
   'timedOut',
   'unavailable',
+  // The remaining errors occur only in a report's `refused`.
+  'turnedAway',
+  'limited',
+  'overloaded',
+  'internal',
+  'slow',
 ] as const;
 
 export const isUnanswered = (failure: string | undefined) => failure === 'timedOut' || failure === 'unavailable';
+/** An operator has decided to refuse this client. */
+export const isIntended = (failure: string) => failure === 'revoked' || failure === 'limited';
 
 /** Why a request is rejected. Flight records store the index in this list. */
 const rejectionReasons = [
@@ -65,11 +74,15 @@ export type RejectionReason = (typeof rejectionReasons)[number];
 export const rejectionReasonSchema = z.enum(rejectionReasons).optional().catch(undefined);
 
 /** The client chooses the name in `client` itself: print it as text. */
-const clientLockoutSchema = z.object({
-  client: z.string(),
+export const clientLockoutSchema = z.object({
+  client: stringOf('text'),
   failure: z.enum(clientLockoutFailures).catch('untrusted'),
   /** Only with the failure `rejected`. Missing: unknown. */
   rejection: rejectionReasonSchema,
+  /** Missing: `failure` says all that is known. */
+  lastError: lastErrorSchema,
+  /** The names in `client`, so that a bundle can replace them. */
+  names: clientSchema.optional(),
 });
 export type ClientLockout = z.infer<typeof clientLockoutSchema>;
 
@@ -118,6 +131,8 @@ export const clientServiceReportSchema = z.object({
   lockedOut: z.array(clientLockoutSchema).optional(),
   /** Clients that keep getting an error for some of their requests, or get no responses. Missing: none. */
   failing: z.array(clientLockoutSchema).optional(),
+  /** Further clients that keep being refused. It may be unknown whether they were ever served. Missing: none. */
+  refused: z.array(clientLockoutSchema).optional(),
   /** Certificates that clients present and that expire within 30 days. Missing: none. */
   expiringCertificates: z.array(expiringCertificateSchema).optional(),
   /** How long all writes at this node have been timing out. 0: writes do not time out. Missing: unknown. */
@@ -142,6 +157,17 @@ export const clientServiceReportSchema = z.object({
 export type ClientServiceReport = z.infer<typeof clientServiceReportSchema>;
 
 type Reports = readonly (ClientServiceReport | null | undefined)[];
+
+/** Sorts the most telling first. */
+export function compareLockouts(a: ClientLockout, b: ClientLockout): number {
+  const rankOf = ({ failure }: ClientLockout) => (isIntended(failure) ? 2 : Number(isUnanswered(failure)));
+  return rankOf(a) - rankOf(b);
+}
+
+/** Every client that keeps failing at a node, the most telling first. */
+export function lastingFailuresIn(report: Reports[number]): ClientLockout[] {
+  return [...(report?.lockedOut ?? []), ...(report?.failing ?? []), ...(report?.refused ?? [])].sort(compareLockouts);
+}
 
 export const standbysWithoutReceiversIn = (reports: Reports): string[] =>
   [...new Set(reports.flatMap((report) => report?.standbysWithoutReceivers ?? []))].sort();
@@ -168,8 +194,8 @@ export const kubeApiServersIn = (reports: Reports): Client[] => reports.flatMap(
 
 /** The report as figures of the flight record, without the paths to peers. */
 export function clientServiceMetrics(report: ClientServiceReport, self: number) {
-  const { probes, servedMsAgo, refusal, refusesPuts, stalledMs, lockedOut = [], failing = [] } = report;
-  const lockout = lockedOut.find(({ failure }) => failure !== 'revoked') ?? failing[0] ?? lockedOut[0];
+  const { probes, servedMsAgo, refusal, refusesPuts, stalledMs } = report;
+  const [lockout] = lastingFailuresIn(report);
   return {
     ownProbe: probeMetricValue(probes, self),
     servedMsAgo: servedMsAgo === null ? null : Math.round(servedMsAgo),
@@ -203,11 +229,19 @@ type RecordedReport = Readonly<Record<keyof ReturnType<typeof clientServiceMetri
   readonly peers: readonly { readonly memberSlot: number; readonly probe: number | null }[];
 };
 
-/** The report at the end of a recorded sample of the node `self`. */
-export function clientServiceReportIn(sample: RecordedReport, self: number): ClientServiceReport {
+/**
+ * The report at the end of a recorded sample of the node `self`. A sample has only the error. `recorded`: the failing
+ * clients of that time's events, oldest first.
+ */
+export function clientServiceReportIn(
+  sample: RecordedReport,
+  self: number,
+  recorded: readonly ClientLockout[] = [],
+): ClientServiceReport {
   const reason = clientRefusalReasons[(sample.clientRefusal ?? 0) - 1];
   const failure = lastingFailureOf(sample.lockout);
   const rejection = rejectionReasonOf(sample.rejection);
+  const named = recorded.findLast((one) => one.failure === failure);
   const paths = sample.ownProbe ? [{ memberSlot: self, probe: sample.ownProbe }] : sample.peers;
   return {
     probes: paths.map(({ memberSlot, probe }) => ({ memberSlot, state: probePathStateOf(probe) })),
@@ -218,7 +252,9 @@ export function clientServiceReportIn(sample: RecordedReport, self: number): Cli
         : { reason, forMs: sample.clientRefusedForMs ?? 0, wasServed: sample.wasRefusedClientServed === 1 },
     refusesPuts: sample.refusesPuts === 1,
     stalledMs: sample.stalledMs ?? 0,
-    lockedOut: failure && [{ client: 'A client', failure, ...(rejection && { rejection }) }],
+    ...(named
+      ? { refused: [named] }
+      : { lockedOut: failure && [{ client: 'A client', failure, ...(rejection && { rejection }) }] }),
     writesTimeOutForMs: sample.writesTimeOutForMs ?? undefined,
     wroteMsAgo: sample.wroteMsAgo ?? undefined,
   };

@@ -10,6 +10,8 @@ export interface RequestRefusalDescription {
   readonly cause: CauseName;
   /** Follows "… was refused 70 times". */
   readonly why: string;
+  /** Replaces the cause's few words, which would mislead. */
+  readonly brief?: string;
   /** What the client asks too much of. Missing: `step` applies. */
   readonly demand?: ClientDemand;
   readonly step?: AdviceStep;
@@ -74,9 +76,14 @@ export const requestRefusalDescriptions: Readonly<Partial<Record<RequestRefusalK
   noCertificate: { ...misconfigured, why: 'it presented no certificate' },
   protocol: { ...misconfigured, why: 'it did not use TLS, or used an unsupported version' },
   aborted: {
-    ...misconfigured,
+    cause: 'clientsUnauthorized',
     isCommon: true,
-    why: "the client aborted the handshake, which is typical if it does not trust the node's certificate",
+    why: "the client aborted the handshake, which is typical if it does not accept the node's certificate",
+    brief: 'clients aborted their handshakes',
+    step: step(
+      `${CONFIGURE} If it must use another name for the nodes, add that name to the tls-san setting.`,
+      'showAccess',
+    ),
     // A client also gives up on a handshake that takes too long.
     symptomOf: [
       'certificatesExpired',
@@ -97,6 +104,14 @@ export const requestRefusalDescriptions: Readonly<Partial<Record<RequestRefusalK
       'certificates-expired',
     ],
     symptomOf: ['certificatesExpired'],
+  },
+  turnedAway: {
+    cause: 'requestRefused',
+    why: 'the cluster was a standby, or a standby had frozen it',
+    brief: 'clients called a standby or frozen cluster',
+    step: step(
+      "Give the client the endpoints of the cluster that serves clients, or check the load balancer's health checks. If that cluster is lost, promote its standby.",
+    ),
   },
   tooLarge: { cause: 'requestRefused', why: 'the request was too large', demand: { resource: 'requestSize' } },
   oversizedTransaction: {

@@ -83,3 +83,39 @@ export class FailureStreak {
     return nowMs - this.failedAtMs > 2 * CLIENT_RETRY_GAP_MS;
   }
 }
+
+/**
+ * The refusals of a client whose successes prove nothing: it may never have been served, or may share its name and
+ * address with one that works. A single command retries dozens of times within its deadline. So the refusals last only
+ * if one burst outlasts such a deadline, or if the bursts keep coming.
+ */
+export class RefusalSeries {
+  readonly #minLastedMs: number;
+  readonly #all: FailureStreak;
+  #burst: FailureStreak;
+  #bursts = 1;
+
+  constructor(nowMs: number, minLastedMs: number) {
+    this.#minLastedMs = minLastedMs;
+    this.#all = new FailureStreak(nowMs);
+    this.#burst = new FailureStreak(nowMs);
+  }
+
+  add(nowMs: number): void {
+    if (nowMs - this.#burst.failedAtMs > CLIENT_RETRY_GAP_MS) {
+      this.#burst = new FailureStreak(nowMs);
+      this.#bursts += 1;
+    }
+    this.#all.add(nowMs);
+    this.#burst.add(nowMs);
+  }
+
+  lasts(nowMs: number): boolean {
+    const streak = this.#bursts > MIN_REPEATED_FAILURES ? this.#all : this.#burst;
+    return streak.failures > MAX_TYPOS && streak.read(nowMs).lastedMs >= this.#minLastedMs && streak.goesOn(nowMs);
+  }
+
+  isOver(nowMs: number): boolean {
+    return nowMs - this.#all.failedAtMs > MAX_CLIENT_BACKOFF_MS;
+  }
+}

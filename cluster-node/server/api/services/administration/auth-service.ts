@@ -16,6 +16,7 @@ import type { AuthTokens } from '../../identity/tokens.ts';
 import { rethrowAsGrpcError, throwEtcdError } from '../../transport/grpc/errors.ts';
 import { EtcdResponseHeaders } from '../basics/etcd-ids.ts';
 import { type Decoder, unaryMethod, methodsOf } from '../basics/unary-method.ts';
+import { FailedLogins } from './failed-logins.ts';
 import { proposeAdminChange } from './propose-admin-change.ts';
 import { describeAuthChange, prepareChangeRecord } from './record-change.ts';
 import { LoginQueue } from '../../limits/login-queue.ts';
@@ -46,6 +47,7 @@ function login(backend: ClientApiBackend, tokens: AuthTokens): UnaryMethod {
   const headers = new EtcdResponseHeaders(backend);
   const codecs = { request: pb.AuthenticateRequest, response: pb.AuthenticateResponse };
   const queue = new LoginQueue(() => performance.now());
+  const failures = new FailedLogins(() => performance.now());
   return unaryMethod(codecs, async ({ name, password }, { timeoutMs, caller, counted, requestBytes }) => {
     await backend.readBarrier(timeoutMs, caller).catch(rethrowAsGrpcError);
     const { auth } = backend.machine.admin;
@@ -54,6 +56,13 @@ function login(backend: ClientApiBackend, tokens: AuthTokens): UnaryMethod {
     const { key, client } = counted.who;
     const owner = { key, client: { ...client, user: name } };
     const isCallerGone = () => !counted.counts;
+    let refusedAs: 'wrong' | 'suspect' | undefined;
+    const refuse = (why: 'wrong' | 'suspect') => {
+      // An unknown user has the same description for both reasons.
+      if (refusedAs === why || (refusedAs && hash === undefined)) return;
+      refusedAs = why;
+      counted.refusal = failures.describe({ client, name, password, users: auth.users }, why);
+    };
     const isRight = async () =>
       typeof hash === 'string' &&
       (await backend.passwords.matches(password, hash, { owner, isCallerGone }).catch(rethrowAsGrpcError));
@@ -61,13 +70,23 @@ function login(backend: ClientApiBackend, tokens: AuthTokens): UnaryMethod {
       if (requestBytes > MAX_QUEUED_LOGIN_BYTES) return false;
       const user = hash === undefined ? null : name;
       const credentials = JSON.stringify([name, password, hash]);
-      const outcome = await queue.check({ address: client.address, user, credentials, isCallerGone, isRight });
+      const outcome = await queue.check({
+        address: client.address,
+        user,
+        credentials,
+        isCallerGone,
+        isRight,
+        onDelayed: refuse,
+      });
       return outcome === 'unchecked' ? throwEtcdError(etcdErrors.tooManyRequests) : outcome === 'right';
     };
     // etcd's library logs in again for each new stream, which must not wait for a flood from its address.
     const isQueued = caller.isAnonymous && caller.loggedInUser() !== name;
-    if (!(await (isQueued ? checkInQueue() : isRight())) || !hash)
+    if (!(await (isQueued ? checkInQueue() : isRight())) || !hash) {
+      refuse('wrong');
       throwEtcdError(hash === null ? authErrors.noPasswordUser : authErrors.failed);
+    }
+    counted.refusal = null;
     const token = await tokens.issue(name, hash).catch(rethrowAsGrpcError);
     return { header: headers.now(), token };
   });

@@ -59,6 +59,8 @@ const PER_SECOND = 33;
 export interface Http2ConnectionOptions {
   /** HTTP/2 has begun: the client's settings have arrived. */
   readonly onReady: () => void;
+  /** The connection is closed because the client has broken the protocol or one of its limits. */
+  readonly onBreach?: (reason: string) => void;
   readonly onStream: (stream: Http2Stream, headers: RequestHeaders) => void;
 }
 
@@ -359,6 +361,7 @@ export class Http2Connection implements Http2StreamOwner {
   }
 
   #fail(error: ConnectionError): void {
+    this.#options.onBreach?.(`HTTP/2: ${error.message}`);
     this.#sendGoaway(error.code, error.message);
     this.#finish();
   }

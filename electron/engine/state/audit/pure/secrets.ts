@@ -19,6 +19,8 @@ const secretForms: readonly (readonly [RegExp, string])[] = [
     `$1${REDACTED}`,
   ],
   [/(:\/\/[^\s/:@]+:)[^\s@"]+(?=@)/g, `$1${REDACTED}`],
+  // People sometimes type a password as the name of their user. The text may have been cut within the name.
+  [/(no user named )"[^"]*"?/g, `$1${REDACTED}`],
   [/(--user[= ][^\s:]+:)[^\s"]+/g, `$1${REDACTED}`],
 ];
 

@@ -1,0 +1,29 @@
+import { expect, it } from 'vitest';
+import { FailedLogins } from './failed-logins.ts';
+
+const client = { address: '10.0.0.9', certificate: null, user: null };
+const users = { get: (name: string) => (name === 'worker' ? { name, passwordHash: 'hash', roles: [] } : undefined) };
+
+function thrice(name: string, password = 'old') {
+  const logins = new FailedLogins(() => 0);
+  return [1, 2, 3].map(() => logins.describe({ client, name, password, users }, 'wrong'));
+}
+
+it('a wrong password is counted under its user', () => {
+  expect(thrice('worker')[0]).toMatchObject({
+    error: 'the user "worker" exists, but the password was wrong',
+    who: { client: { ...client, user: 'worker' } },
+  });
+});
+
+it('an unknown name is shown only once it is repeated, cut and escaped, and names no client', () => {
+  expect(thrice(`a"\n${'x'.repeat(100)}`)).toEqual([
+    { outcome: 'unauthenticated', error: 'there is no such user' },
+    { outcome: 'unauthenticated', error: 'there is no such user' },
+    { outcome: 'unauthenticated', error: `there is no user named "a\\x22\\n${'x'.repeat(29)}"` },
+  ]);
+});
+
+it('a password that is swapped with the name is never shown', () => {
+  expect(JSON.stringify(thrice('s3cret', 'worker'))).not.toContain('s3cret');
+});
