@@ -52,7 +52,7 @@ export function incidentUrl(incident: Incident, nowUnixMs = engineNow()): string
   const choice = `?${formatPeriodChoice(fixedPeriodChoice(whole))}`;
   if (clusterId === null) return hostUrl(hostId ?? '') + (endedAtUnixMs === null ? '' : choice);
   if (incident.kind === 'growth') return `${clusterUrl(clusterId, 'charts')}?last=30d`;
-  if (!isExplainableIncident(incident)) return clusterUrl(clusterId, incident.kind === 'backup' ? 'backups' : 'access');
+  if (!isExplainableIncident(incident)) return clusterUrl(clusterId, 'access');
   return `${formatRoute({ screen: 'incidents', clusterId })}${choice}&incident=${incident.incidentId}`;
 }
 

@@ -57,7 +57,8 @@ export function incidentSummary(
   const notable = explanation.verdict === 'quiet' ? [] : [...reasons, ...others];
   const isOmitted = (one: CauseFinding) => !one.isOrdinary && !Object.values(shown).flat().includes(headOf(one));
   const lines = () => [
-    headlineOf(explanation),
+    // Without a cause, only the sentence says what was seen.
+    ...new Set([headlineOf(explanation), ...(reasons.length === 0 ? [explanation.sentence] : [])]),
     ...Object.entries(shown).flatMap(([title, own]) => (own.length === 0 ? [] : [title, ...indented(own)])),
     ...omittedLines(notable.filter(isOmitted)),
     ...(steps.flat().every((line) => shown['What to do'].includes(line)) ? [] : [MORE_STEPS]),

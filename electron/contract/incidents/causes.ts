@@ -125,10 +125,14 @@ export const incidentFactsSchema = z.object({
   changes: periodChangesSchema.optional(),
   faults: z.array(faultPeriodSchema),
   brokenPaths: z.array(probeOutageSchema).optional(),
-  /** Known incidents. Only those of this cluster count. */
+  /** Known incidents. Only those of this cluster and its hosts count. */
   incidents: z
     .array(
-      incidentSchema.pick({ clusterId: true, beganAtUnixMs: true, endedAtUnixMs: true, cause: true, lastErrors: true }),
+      incidentSchema
+        .pick({ clusterId: true, beganAtUnixMs: true, endedAtUnixMs: true, cause: true, lastErrors: true })
+        .extend(
+          incidentSchema.pick({ hostId: true, kind: true, title: true, text: true, symptoms: true }).partial().shape,
+        ),
     )
     .optional(),
 });

@@ -182,9 +182,9 @@ export function periodAroundIncident(incident: Incident, nowUnixMs: number, know
   return { fromUnixMs: Math.floor(beganAtUnixMs - beforeMs), toUnixMs: Math.ceil(toUnixMs) };
 }
 
-/** Whether flight records can explain this kind of incident. They cannot explain certificate expiry, backups or growth. */
+/** Whether flight records can explain this kind of incident. They cannot explain certificate expiry or growth. */
 export function isExplainableIncident({ kind }: Pick<Incident, 'kind'>): boolean {
-  return kind !== 'certificates' && kind !== 'backup' && kind !== 'growth';
+  return kind !== 'certificates' && kind !== 'growth';
 }
 
 /** Whether an incident is about this cluster or one of its hosts. */

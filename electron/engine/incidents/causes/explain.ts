@@ -41,6 +41,7 @@ import { causeRules } from './registry.ts';
 import { incidentReportOf } from './report.ts';
 import { classifyUndetectedCauses } from './ruled-out.ts';
 import { causeClauseOf, type ReportedCause, incidentSummarySentence } from './sentence.ts';
+import { isOfDuty, ledBySightings, sightingsIn, withSightings } from './sightings.ts';
 import { membersDuring } from './tenure.ts';
 import { futurePeriodNotes, mayHideProblem, describeMissingFlightRecords, whyPeriodHasNoData } from './unknowns.ts';
 
@@ -203,7 +204,15 @@ export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?
       ...doubts,
     ],
   };
-  return { explanation, facts, notable };
+  const sightings = sightingsIn(facts);
+  const isUneventful = effect === null && facts.samples.length > 0 && !hasNewTimeouts(facts) && further.length === 0;
+  const isBlank = isUneventful && reasons.length + beside.length === 0;
+  // A snapshot or an election is less news than a standby that is behind.
+  const isAboutDuty =
+    reasons.every(({ cause }) => cause.isRoutine && effect === null) &&
+    (facts.focus === null ? isUneventful && sightings.some(isOfDuty) : sightings.every(isOfDuty));
+  const complete = isBlank || isAboutDuty ? ledBySightings : withSightings;
+  return { explanation: complete(explanation, sightings, facts), facts, notable };
 }
 
 /** Many client problems open no incident. Widens the focus to the whole period if a short incident would hide such a problem. */

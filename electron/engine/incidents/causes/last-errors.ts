@@ -7,15 +7,18 @@ import {
 import type { Period } from '../../../contract/basics/period.ts';
 import { periodEndingAt, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
 import { type IndexedIncidentFacts, type NodeIncidentFacts, SAMPLE_SKEW_MS } from './facts.ts';
+import { lockoutsOf } from './recorded-failures.ts';
 
 type DatedError = LocatedError & Period;
 
 /** From the flight records, and from the incidents, which also have what only a console saw. Those of `effect` come first. */
 export function lastErrorsIn(facts: IndexedIncidentFacts, effect: Period | null): WithLastErrors {
   const asked = widenPeriod(facts.asked, SAMPLE_SKEW_MS);
-  const all = [...facts.nodes.flatMap(recordedErrorsOf), ...incidentErrorsIn(facts)].filter((one) =>
-    periodsOverlap(one, asked),
-  );
+  const all = [
+    ...facts.nodes.flatMap(recordedErrorsOf),
+    ...facts.nodes.flatMap(clientErrorsOf),
+    ...incidentErrorsIn(facts),
+  ].filter((one) => periodsOverlap(one, asked));
   const matter = widenPeriod(effect ?? asked, SAMPLE_SKEW_MS);
   return withLastErrors(
     all.filter((one) => periodsOverlap(one, matter)),
@@ -29,6 +32,13 @@ function recordedErrorsOf({ name, absences, alarms, events }: NodeIncidentFacts)
     .map(({ lastError, atUnixMs, ms = 0 }) => ({ lastError, ...periodEndingAt(atUnixMs, ms) }));
   return [...absences, ...alarms, ...moments].flatMap(({ lastError, fromUnixMs, toUnixMs }) =>
     lastError ? { nodes: [name], text: lastError, fromUnixMs, toUnixMs } : [],
+  );
+}
+
+/** They are the clients' errors, so they name no node. */
+function clientErrorsOf(node: NodeIncidentFacts): DatedError[] {
+  return lockoutsOf(node).flatMap(({ lastError, fromUnixMs, toUnixMs }) =>
+    lastError ? { nodes: [], text: lastError, fromUnixMs, toUnixMs } : [],
   );
 }
 

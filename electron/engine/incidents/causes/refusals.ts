@@ -124,7 +124,7 @@ function findRefusals(
     const traffic = trafficInPeriod(facts.nodes, episode);
     const reason =
       kind === 'rejected' ? rejectionReasonIn(episode.parts, (traffic.compactedCalls ?? 0) / count) : undefined;
-    const { why, step } = (reason && requestRefusalDescriptions[reason]) ?? refusal;
+    const { why, step, brief } = (reason && requestRefusalDescriptions[reason]) ?? refusal;
     const { who: mostRefused, what } = dominantTrafficSource(traffic, countOf, NEARLY_ALL_RATIO);
     const isVictim = kind === 'overloaded' && isTrafficFromBacklog(facts, episode);
     const flooder = isCall && !isVictim ? refusedFlooder(facts, episode, outcome) : null;
@@ -153,6 +153,7 @@ function findRefusals(
       ...found,
       text: `${who ?? 'clients'} ${who === null ? 'were' : 'was'} refused ${occurrenceCountText(count)}${what}`,
       remark: why,
+      ...(brief && { briefs: [brief] }),
       harm: isEveryone
         ? { text: 'No client was served', reach: 'everyone' }
         : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, reach: isLasting ? 'clients' : 'requests' },

@@ -227,3 +227,14 @@ test('the incident takes the cause that its post-mortem finds', async () => {
   await saver.get(1);
   expect(log.symptoms[0]?.causes).toMatchObject([{ name: 'slowDisk', nodes: ['node-2'], isFromRecords: true }]);
 });
+
+test('a stored post-mortem that found nothing unusual is shown with what its incident saw', async () => {
+  calmDown();
+  await saver.saveDue();
+  const { explanation: stored } = deps.store.getDocument('postMortem', '1', postMortemSchema)!;
+  expect(stored.sentence).toContain('nothing unusual');
+  Object.assign(incidents[0]!, { title: 'orders committed slowly', text: 'It hurt.' });
+  expect((await saver.get(1, 'UTC'))?.explanation.sentence).toBe(
+    'orders committed slowly (for 9 s from 14:02:21). It hurt. The cause is not known.',
+  );
+});

@@ -27,6 +27,7 @@ import { periodContains, periodEndingAt, periodsOverlap, widenPeriod } from '../
 import { metricFramesOf } from '../../monitoring/recordings/frames.ts';
 import { metricRowLayoutOf } from '../../monitoring/telemetry/rings/row-layout.ts';
 import { analyzePeriod, explainIncident } from '../causes/explain.ts';
+import { withOwnIncident } from '../causes/sightings.ts';
 import { PLACEHOLDER_TIME_ZONE, withLocalTimes } from '../causes/words.ts';
 import type { IncidentDeps } from './period-activity.ts';
 import { periodOfIncident, withStoredFindings } from './pure/stored-findings.ts';
@@ -96,7 +97,7 @@ export class PostMortems {
     const found =
       (this.#isOutdated(incident) ? await this.#renew(incident) : null) ??
       this.#deps.store.getDocument(POST_MORTEM, String(incidentId), storedSchema);
-    return found && { ...found, explanation: withLocalTimes(found.explanation, timeZone) };
+    return found && { ...found, explanation: withLocalTimes(withOwnIncident(found.explanation, incident), timeZone) };
   }
 
   /** Explains any period. Uses the stored post-mortem for each incident that `facts` no longer explain as well as it does. */

@@ -12,6 +12,7 @@ import {
   type PeerRefusal,
   RecentNetworkPathProblems,
 } from '../../../../../cluster-node/shared/contract/cluster/link-problems.ts';
+import type { ClientLockout } from '../../../../../cluster-node/shared/contract/clients/serving.ts';
 import type { Alarm } from '../../../../../cluster-node/shared/contract/common/alarms.ts';
 import {
   HOST_FINDING_REPEAT_MS,
@@ -21,6 +22,7 @@ import type { LinkTiming } from '../../../../../cluster-node/shared/judgement/de
 import { NodeDetectors } from '../../../../../cluster-node/shared/judgement/detectors/node-detectors.ts';
 import type { NodeRecording } from '../../../../contract/incidents/causes.ts';
 import { frozenMsOf } from '../../causes/absences.ts';
+import { lockoutsOf } from '../../causes/recorded-failures.ts';
 
 export const FLIGHT_REPLAY_STEP_MS = 1000;
 const FROZEN = { way: 'paused', text: 'was frozen' } as const;
@@ -37,6 +39,7 @@ export interface ReplayedNodeState {
   readonly verdicts?: DetectorVerdicts;
   readonly pathFlaws?: readonly NetworkPathProblem[] | undefined;
   readonly refusals?: readonly PeerRefusal[] | undefined;
+  readonly lockouts?: readonly ClientLockout[];
 }
 
 /** The returned function takes times in ascending order. */
@@ -46,6 +49,7 @@ export function createNodeReplayer(node: NodeRecording, timing: LinkTiming): (at
   );
   const flawsAt = flawPlayerOf(node.events);
   const alarmsAt = alarmPlayerOf(node.events);
+  const lockouts = lockoutsOf(node);
   const detectors = new NodeDetectors();
   let [next, detected] = [0, -1];
   return (atUnixMs) => {
@@ -69,6 +73,9 @@ export function createNodeReplayer(node: NodeRecording, timing: LinkTiming): (at
       absence: null,
       verdicts: detectors.verdicts,
       alarms: withFigures(alarmsAt(atUnixMs), sample),
+      lockouts: sample.lockout
+        ? lockouts.filter((one) => one.fromUnixMs <= sample.atUnixMs && sample.atUnixMs <= one.toUnixMs)
+        : [],
       ...flawsAt(atUnixMs, sample),
     };
   };

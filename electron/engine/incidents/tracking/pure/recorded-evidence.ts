@@ -101,7 +101,7 @@ function reportOf(state: ReplayedNodeState, sample: RecordedSample, electionTime
     alarms,
     refusals: state.refusals,
     pathFlaws: state.pathFlaws,
-    serving: clientServiceReportIn(sample, node.memberSlot),
+    serving: clientServiceReportIn(sample, node.memberSlot, state.lockouts),
   };
 }
 

@@ -9,6 +9,7 @@ import { type HealthProblem, healthProblemsOf } from '../../../../../cluster-nod
 import type { IncidentFacts, NodeRecording } from '../../../../contract/incidents/causes.ts';
 import type { IncidentThresholds } from '../../../../contract/incidents/incidents.ts';
 import type { ClusterView } from '../../../../contract/model/model.ts';
+import { dutyFailuresOf, problemOfDuty } from '../../causes/recorded-failures.ts';
 import { crashesIn } from './crashes.ts';
 import type { TrackedSymptom } from './tracked-symptom.ts';
 import {
@@ -42,6 +43,7 @@ export function replaySymptoms(given: SymptomReplayInput): readonly TrackedSympt
   const players = facts.nodes.map((node) => createNodeReplayer(node, facts));
   const judgeAt = judgeOf(given);
   const hosts = facts.nodes.map(hostPlayerOf);
+  const dutiesAt = dutyPlayerOf(given);
   // The nodes of a new cluster start one after the other, which is not an incident.
   let hasBegun = facts.fromUnixMs > cluster.createdAtUnixMs;
   for (let atUnixMs = facts.fromUnixMs; atUnixMs <= facts.toUnixMs; atUnixMs += FLIGHT_REPLAY_STEP_MS) {
@@ -55,6 +57,7 @@ export function replaySymptoms(given: SymptomReplayInput): readonly TrackedSympt
       // A missing record is not an incident.
       ...healthProblemsOf(verdict).filter(({ kind }) => kind !== 'silence'),
       ...hosts.flatMap((play) => play(atUnixMs)),
+      ...dutiesAt(atUnixMs),
     ];
     const isAccountedFor = (trouble: HealthProblem) => {
       const holders = situation.nodes.filter(({ memberSlot }) =>
@@ -118,6 +121,15 @@ function hostPlayerOf(node: NodeRecording): (atUnixMs: number) => HealthProblem[
       host,
       findingsAt(atUnixMs).filter(({ part }) => part !== 'space'),
     );
+}
+
+/** The problems of a standby and of backups. Several nodes may have recorded the same one. */
+function dutyPlayerOf({ facts, cluster }: SymptomReplayInput): (atUnixMs: number) => HealthProblem[] {
+  const all = facts.nodes.flatMap(dutyFailuresOf);
+  return (atUnixMs) => {
+    const present = all.filter((one) => one.fromUnixMs <= atUnixMs && atUnixMs <= one.toUnixMs);
+    return [...new Map(present.map((one) => problemOfDuty(one, cluster)).map((one) => [one.key, one])).values()];
+  };
 }
 
 /** The hosts of the voters that do not work. */
