@@ -133,14 +133,15 @@ export const describeChange = ({ hosts, text }: ListedChange) =>
 
 /** "12 s before the problem; 3 times since 14:02:11", or empty. It tells the order of events, and blames nothing. */
 export function changeRemarksOf(
-  { leadMs, withinMs = 0, repeats }: ListedChange,
+  { hosts, leadMs, withinMs = 0, repeats }: ListedChange,
   time: (unixMs: number) => string,
 ): string {
   const isAtOnset = leadMs !== undefined && leadMs < withinMs + ONSET_DOUBT_MS;
   return [
     leadMs !== undefined && (isAtOnset ? 'about when the problem began' : `${lengthOf(leadMs)} before the problem`),
     withinMs > 0 && `up to ${lengthOf(withinMs)} later than shown`,
-    repeats && `${repeats.count} times since ${time(repeats.firstUnixMs)}`,
+    repeats &&
+      `${repeats.count === hosts.length ? 'once on each' : `${repeats.count} times`} since ${time(repeats.firstUnixMs)}`,
   ]
     .filter(Boolean)
     .join('; ');

@@ -44,7 +44,7 @@ test('changes on the affected host shortly before the problem come first and are
     '14:02:10  db2: ann logged in from 192.0.2.9 (10 s before the problem; 2 times since 14:02:02)',
     '14:02:28  db2: the drop-in a.conf was removed',
     '14:02:06  db3: the mount /a (tmpfs) appeared',
-    '13:48:40  db1, db2: the package libc6 2.36 was upgraded (2 times since 13:47:00)',
+    '13:48:40  db1, db2: the package libc6 2.36 was upgraded (once on each since 13:47:00)',
     'db1, db3: No log.',
   ]);
   expect(report.timeline.filter(({ isChange }) => isChange).map(({ atUnixMs }) => atUnixMs)).toEqual(

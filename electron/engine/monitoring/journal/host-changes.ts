@@ -30,7 +30,7 @@ const SYSTEM_IS_GOING_DOWN = '98268866d1d54a499c4e98921d93bc40';
 const STARTUP_FINISHED = 'b07a249cd024414a82dd00cd181378ff';
 
 /** The period is on the host's clock. */
-export interface HostChangesRequest extends Period {
+interface HostChangesRequest extends Period {
   readonly place: InstallMode;
   readonly nodeId: string;
   /** A log that begins after this time is incomplete. */
@@ -43,7 +43,7 @@ export interface HostChangesRequest extends Period {
   readonly logFolder?: string;
 }
 
-export interface HostChanges {
+interface HostChanges {
   readonly changes: (ObservedChange & { readonly atUnixMs: number })[];
   /** What could not be read and why, in sentences. */
   readonly unread: string[];
