@@ -113,10 +113,10 @@ describe('after a change', () => {
   const CI = ['checks', 'app/a.test.ts', CORE];
   const OTHERS = [NODE, ENGINE, CONSOLE, MANUAL, 'seeds', 'seeds fleet', 'model', 'comparison'];
   const FILES = {
-    [NODE]: "import { a } from '../../fixtures/a.ts';\n// See docs/page.md.\nput('app/');",
+    [NODE]: "import { a } from '../../fixtures/a.ts';\n// See docs/operating/team.md.\nput('app/');",
     [ENGINE]: "import { dist } from '../../fixtures/built.ts';\ntestProgram('killed-engine');",
     [CONSOLE]: '',
-    [MANUAL]: "read(join(root, 'docs/page.md'), `../../../docs/start/${name}.md`);",
+    [MANUAL]: "read(join(root, 'docs/operating/team.md'), `../../../docs/start/${name}.md`);",
     [CORE]: '',
     'test/fixtures/a.ts': "import type { B } from '../../electron/engine/a.ts';\nawait import('./b.ts');",
     'test/fixtures/b.ts': "import '../../electron/engine/certificates.ts';",
@@ -137,9 +137,9 @@ describe('after a change', () => {
     ['test/fixtures/engine/killed-engine.ts', [ENGINE]],
     ['test/system/console/pictures/a.png', [CONSOLE]],
     ['CHANGELOG.md', []],
-    ['docs/page.md', [MANUAL]],
-    ['docs/start/a.md', [MANUAL]],
-    ['docs/runbooks/a.md', [CONSOLE]],
+    ['docs/operating/team.md', [MANUAL]],
+    ['docs/start/upgrading.md', [MANUAL]],
+    ['docs/runbooks/console-lost.md', [CONSOLE]],
     ['app/a.tsx', [CONSOLE]],
     ['electron/engine/a.test.ts', []],
     ['electron/engine/a.ts', [ENGINE, CONSOLE, 'seeds fleet', 'comparison']],

@@ -37,7 +37,7 @@ export class TreeResults {
   readonly #commit: string;
   readonly #inputs: StepInputs;
   readonly #inputsIds = new Map<string, string>();
-  /** By step, oldest first. */
+  /** The results of each step, oldest first. */
   readonly #results: Map<string, StoredResult[]>;
 
   constructor(folder: string, env = process.env) {
