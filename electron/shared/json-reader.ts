@@ -4,6 +4,8 @@
  */
 
 const MAX_DEPTH = 100;
+/** The most values within one value that is decoded. Each takes many times the memory of its text. */
+const MAX_PARTS = 10_000;
 const SPACE = /[ \t\n\r]*/y;
 /** Most scalars are plain strings or whole numbers, which need no further check. */
 const PLAIN_SCALAR = /"[ !#-[\]-\uffff]*"|(?:0|[1-9]\d*)(?=[,\s\]}])/y;
@@ -13,7 +15,7 @@ const OBJECTS = /.*\}(?=\s*,\s*\{\s*")/sy;
 
 export class JsonError extends Error {
   override readonly name = 'JsonError';
-  readonly kind: 'syntax' | 'cutOff' | 'tooLarge';
+  readonly kind: 'syntax' | 'cutOff' | 'tooLarge' | 'tooManyParts';
   readonly line: number;
 
   constructor(kind: JsonError['kind'], line: number) {
@@ -35,6 +37,8 @@ export class JsonReader {
   #itemsAt = 0;
   /** The rest of `#text` cannot be decoded at once. */
   #isIrregular = false;
+  /** The number of values that `#skipValue` has passed in its outermost value. */
+  #parts = 0;
 
   constructor(blocks: AsyncIterator<string, void>, maxValueLength: number) {
     this.#blocks = blocks;
@@ -68,15 +72,15 @@ export class JsonReader {
   }
 
   /** The name of an object's member. */
-  async name(): Promise<unknown> {
+  async name(maxLength: number): Promise<unknown> {
     await this.#expect('"');
     this.#at--;
-    const name = await this.value();
+    const name = await this.value(maxLength);
     await this.#expect(':');
     return name;
   }
 
-  async value(): Promise<unknown> {
+  async value(maxLength = this.#maxValueLength): Promise<unknown> {
     for (await this.peek(); ;) {
       const start = (this.#itemsAt = this.#at);
       try {
@@ -85,7 +89,7 @@ export class JsonReader {
       } catch (error) {
         if (!(error instanceof JsonError) || error.kind !== 'cutOff') throw error;
         this.#at = start;
-        if (this.#text.length - start > this.#maxValueLength) throw new JsonError('tooLarge', this.line);
+        if (this.#text.length - start > maxLength) throw new JsonError('tooLarge', this.line);
         if (!(await this.#readMore())) throw error;
       }
     }
@@ -140,6 +144,8 @@ export class JsonReader {
 
   #skipValue(depth: number): void {
     if (depth > MAX_DEPTH) throw new JsonError('tooLarge', this.line);
+    this.#parts = depth === 0 ? 1 : this.#parts + 1;
+    if (this.#parts > MAX_PARTS) throw new JsonError('tooManyParts', this.line);
     const open = this.#upcoming();
     if (open !== '[' && open !== '{') return this.#skipScalar();
     const close = closerOf(open);

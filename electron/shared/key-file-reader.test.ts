@@ -42,6 +42,22 @@ it('the key file reader reads only a little ahead, even if the file is one line'
   expect(maxAhead).toBeLessThan(0.2);
 });
 
+it.each([
+  ['a member with a long list', '{"items":[', '{"a":1},', '{}]}'],
+  ['a member with a long text', '{"data":"', 'abcdefgh', '"}'],
+  ['a list of long lists', '[[', '1,2,3,4,', '5]]'],
+  ['a list whose first item is large', '[{"rows":[', '[1],[2],', '[]]}]'],
+])("another program's JSON with %s is refused after its start is read", async (_, start, repeated, end) => {
+  const source = sourceOf(start + repeated.repeat(1_000_000) + end);
+  let readUpTo = 0;
+  const read = (offset: number, length: number) => {
+    readUpTo = offset + length;
+    return source.read(offset, length);
+  };
+  await expect(validateKeyFile({ ...source, read })).rejects.toThrow('not a key export');
+  expect(readUpTo).toBeLessThan(source.size / 4);
+});
+
 it('chunked text decoding gives the same text wherever the chunks end', async () => {
   const sample = '\ufeff{"é": "日本語日本語😀\ufeff",\r\n"b": 1}\r\n';
   const utf32 = Buffer.from(Uint32Array.from(sample, (one) => one.codePointAt(0) ?? 0).buffer);

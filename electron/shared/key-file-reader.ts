@@ -2,6 +2,7 @@
 import { MAX_REQUEST_BYTES } from '../../cluster-node/shared/contract/cluster/cluster-settings.ts';
 import { formatDistinctByteSizes, pluralize } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { KeyValuePair } from '../contract/keys/key-file.ts';
+import { MAX_KEY_TEXT_BYTES } from '../contract/keys/kv.ts';
 import { decodeTextChunks, encodingProblem, type FileSource } from '../contract/basics/text-file.ts';
 import { JsonError, JsonReader } from './json-reader.ts';
 import { isKeyTooLongToName, keyEntryFormats, keyPairOf, modRevisionOf } from './key-file-entries.ts';
@@ -91,7 +92,7 @@ export function hash53(text: string): number {
   return (high >>> 11) * 2 ** 32 + (low >>> 0);
 }
 
-const HINTS: Record<JsonError['kind'], string> = {
+const HINTS: Record<Exclude<JsonError['kind'], 'tooManyParts'>, string> = {
   syntax: 'Check that line and the end of the previous line for a missing or extra comma or quote, or a comment.',
   cutOff: 'The file may be truncated.',
   tooLarge: 'The value there is too large or too deeply nested, or it is never closed.',
@@ -110,17 +111,17 @@ export async function* readKeyFilePairs(
   const json = new JsonReader(readableBlocks(source), MAX_ENTRY_LENGTH);
   /** The members of the outer object that tell the format. A list is represented by its length. */
   const members = new Map<unknown, unknown>();
-  let [entry, others, longKeys, hasValues] = [0, 0, 0, false];
+  let [entry, others, longKeys, hasValues, isInList] = [0, 0, 0, false, false];
   try {
     const first = await json.peek();
     if (first === undefined) throw new KeyFileError('The file is empty.');
     const isList = first === '[';
     for (let hasMember = isList || (await json.enter('{')); hasMember; hasMember = !isList && (await json.next('}'))) {
-      const name = isList ? 'consul' : await json.name();
+      const name = isList ? 'consul' : await json.name(MAX_MEMBER_LENGTH);
       const format = isList ? keyEntryFormats.consul : name === 'keys' || name === 'kvs' ? keyEntryFormats[name] : null;
       if (format === null) {
         if (++others > MAX_OTHER_MEMBERS) throw notAnExport();
-        const value = await json.value();
+        const value = await json.value(MAX_MEMBER_LENGTH);
         members.set(TELLING_MEMBERS.has(name) ? name : OTHER_MEMBER, value);
         continue;
       }
@@ -130,6 +131,7 @@ export async function* readKeyFilePairs(
         const place = `${isList ? '' : ` of "${String(name)}"`}, on line ${json.lineOfItem(itemsRead)}`;
         throw new KeyFileError(`Entry ${entry}${place}, is not valid: ${why}.`);
       };
+      isInList = true;
       for (let hasEntry = await json.enter('['); hasEntry; hasEntry = await json.next(']')) {
         const pairs: KeyValuePair[] = [];
         itemsRead = 0;
@@ -147,6 +149,7 @@ export async function* readKeyFilePairs(
         }
         yield pairs;
       }
+      isInList = false;
       members.set(name, entry);
     }
     await json.end();
@@ -160,12 +163,16 @@ export async function* readKeyFilePairs(
       );
   } catch (error) {
     if (!(error instanceof JsonError)) throw error;
+    // No part of an export is that large, except for the value of a key.
+    if (error.kind === 'tooManyParts' || (error.kind === 'tooLarge' && !isInList)) throw notAnExport();
     throw new KeyFileError(`The file is not valid JSON at line ${error.line}. ${HINTS[error.kind]}`);
   }
 }
 
 /** An export has only a few members besides its list. */
 const MAX_OTHER_MEMBERS = 12;
+/** The longest of them is the prefix, which is a key. */
+const MAX_MEMBER_LENGTH = 6 * MAX_KEY_TEXT_BYTES + 1024;
 const TELLING_MEMBERS: ReadonlySet<unknown> = new Set(['format', 'version', 'header', 'count', 'more']);
 const OTHER_MEMBER = Symbol('other');
 
