@@ -24,6 +24,15 @@ export function isUnicodeText(bytes: Uint8Array): boolean {
   return encodingOf(bytes).unitBytes > 1 || !new TextDecoder().decode(bytes).includes(UNREADABLE);
 }
 
+/** Converts the chunks of a stream that begins with `head` to UTF-8. Only the ASCII characters are reliable. */
+export function utf8ConverterFor(head: Uint8Array): (chunk: Uint8Array) => Uint8Array {
+  const { unitBytes, isLittleEndian } = encodingOf(head);
+  if (unitBytes === 1) return (chunk) => chunk;
+  const decoder = new TextDecoder(isLittleEndian ? 'utf-16le' : 'utf-16be');
+  // Read as UTF-16, the ASCII of UTF-32 has zeros between the letters.
+  return (chunk) => new TextEncoder().encode(decoder.decode(chunk, { stream: true }).replaceAll('\0', ''));
+}
+
 /** A file that can be read more than once. */
 export interface FileSource {
   readonly size: number;

@@ -10,7 +10,8 @@ import { incidentExplanationSchema } from './causes.ts';
 import { downsample } from '../monitoring/downsample.ts';
 import { faultPeriodSchema, chartMarkSchema } from '../monitoring/history.ts';
 import { clusterPeriodSchema, periodActivitySchema, unixMsSchema, periodJournalSchema } from './incidents.ts';
-import { decodeText } from '../basics/text-file.ts';
+import { JsonOutline } from '../basics/json-outline.ts';
+import { decodeText, utf8ConverterFor } from '../basics/text-file.ts';
 import { stringOf } from '../../../cluster-node/shared/contract/common/string-kinds.ts';
 
 export const BUNDLE_FORMAT = { format: 'synod-incident', version: 1 } as const;
@@ -18,6 +19,8 @@ export const MAX_PACKED_BUNDLE_BYTES = 32 << 20;
 export const MAX_UNPACKED_BUNDLE_BYTES = 128 << 20;
 /** The console recurses into attachments to show them. */
 const MAX_BUNDLE_NESTING = 64;
+/** Only a bundle's history and attachments are large. Its other records have far fewer values than this. */
+const MAX_BUNDLE_RECORD_VALUES = 2_000_000;
 export const MAX_BUNDLE_PERIOD_MS = 24 * 3_600_000;
 export const MAX_BUNDLE_EXPLANATIONS = 21;
 
@@ -79,49 +82,57 @@ const NO_BUNDLE = 'The file is not an incident bundle, or it is damaged or incom
 export async function readBundle(file: Blob): Promise<IncidentBundle> {
   if (file.size > MAX_PACKED_BUNDLE_BYTES)
     throw new Error(`The file exceeds the size limit for bundles, ${formatBytes(MAX_PACKED_BUNDLE_BYTES)}.`);
-  const content = await unpacked(file);
+  const content = await parseContent(file);
   const head = headSchema.safeParse(content);
   if (!head.success) throw new Error(NO_BUNDLE);
   if (head.data.version > BUNDLE_FORMAT.version)
     throw new Error(`The bundle uses format version ${head.data.version}. It requires a newer version of Synod.`);
-  if (isDeeperThan(MAX_BUNDLE_NESTING, content))
-    throw new Error(
-      `The bundle is damaged: its lists and objects are nested more than ${MAX_BUNDLE_NESTING} levels deep.`,
-    );
   const parsed = incidentBundleSchema.safeParse(migrateBundle(content), UNTIL_FIRST_ISSUE);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
   throw new Error(`The bundle is damaged at "${String(issue?.path[0] ?? 'its times')}": ${issue?.message}.`);
 }
 
-function isDeeperThan(levels: number, value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return false;
-  return levels === 0 || Object.values(value).some((inner) => isDeeperThan(levels - 1, inner));
+/** Its message is for the user, unlike those of the decompression and the parser. */
+class BundleRefusal extends Error {}
+
+async function parseContent(file: Blob): Promise<unknown> {
+  try {
+    return JSON.parse(await readBundleText(file));
+  } catch (cause) {
+    throw cause instanceof BundleRefusal ? cause : new Error(NO_BUNDLE, { cause });
+  }
 }
 
-async function unpacked(file: Blob): Promise<unknown> {
-  let [bytes, text] = [0, ''];
-  const isMarked = () => FORMAT_MEMBER.test(text);
-  const limited = new TransformStream<Uint8Array, Uint8Array>({
-    transform(chunk, out) {
-      bytes += chunk.length;
-      // UTF-16 and UTF-32 put zeros between the letters.
-      if (!isMarked()) text = text.slice(-100) + new TextDecoder().decode(chunk).replaceAll('\0', '');
-      if (bytes > MAX_UNPACKED_BUNDLE_BYTES) out.error();
-      else out.enqueue(chunk);
-    },
-    // Parsed JSON takes many times its size in memory, so another program's file is never parsed.
-    flush: (out) => (isMarked() ? undefined : out.error()),
-  });
-  try {
-    // The file may be unpacked already: some programs do that on download, and people do it to read the JSON.
-    const isPacked = (await file.slice(0, 1).text()) === GZIP_FIRST_BYTE;
-    const json = isPacked ? file.stream().pipeThrough(new DecompressionStream('gzip')) : file.stream();
-    return JSON.parse(decodeText(new Uint8Array(await new Response(json.pipeThrough(limited)).arrayBuffer())));
-  } catch (cause) {
-    const tooLarge = `When unpacked, the file exceeds the size limit for bundles, ${formatBytes(MAX_UNPACKED_BUNDLE_BYTES)}.`;
-    throw new Error(bytes > MAX_UNPACKED_BUNDLE_BYTES ? tooLarge : NO_BUNDLE, { cause });
-  }
+/** Parsed JSON takes many times its size in memory, so text that cannot be a bundle is refused as it is unpacked. */
+async function readBundleText(file: Blob): Promise<string> {
+  // The file may be unpacked already: some programs do that on download, and people do it to read the JSON.
+  const isPacked = (await file.slice(0, 1).text()) === GZIP_FIRST_BYTE;
+  const json = isPacked ? file.stream().pipeThrough(new DecompressionStream('gzip')) : file.stream();
+  // Only the part that is written takes memory.
+  const bytes = new Uint8Array(isPacked ? MAX_UNPACKED_BUNDLE_BYTES : file.size);
+  const outline = new JsonOutline(['history', 'attachments']);
+  let [length, recent, isMarked] = [0, '', false];
+  let toUtf8: ((chunk: Uint8Array) => Uint8Array) | undefined;
+  const write = (chunk: Uint8Array) => {
+    if (length + chunk.length > bytes.length)
+      throw new BundleRefusal(
+        `When unpacked, the file exceeds the size limit for bundles, ${formatBytes(MAX_UNPACKED_BUNDLE_BYTES)}.`,
+      );
+    bytes.set(chunk, length);
+    length += chunk.length;
+    const text = (toUtf8 ??= utf8ConverterFor(chunk))(chunk);
+    if (!isMarked) isMarked = FORMAT_MEMBER.test((recent = recent.slice(-100) + new TextDecoder().decode(text)));
+    outline.add(text);
+    if (outline.values > MAX_BUNDLE_RECORD_VALUES) throw new BundleRefusal(NO_BUNDLE);
+  };
+  await json.pipeTo(new WritableStream({ write }));
+  if (!isMarked || outline.depth !== 0) throw new BundleRefusal(NO_BUNDLE);
+  if (outline.maxDepth > MAX_BUNDLE_NESTING)
+    throw new BundleRefusal(
+      `The bundle is damaged: its lists and objects are nested more than ${MAX_BUNDLE_NESTING} levels deep.`,
+    );
+  return decodeText(bytes.subarray(0, length));
 }
 
 /** Like `history.query`, but reads from a bundle instead of the engine. */

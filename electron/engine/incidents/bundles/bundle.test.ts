@@ -40,6 +40,23 @@ describe('an untrusted bundle file', () => {
     expect(parse.mock.calls.filter(([text]) => text.includes('"format":"other"'))).toEqual([]);
   });
 
+  it.for([
+    ['has millions of records', (text: string) => text.replace('"events":[', `$&${'{},'.repeat(2_100_000)}{}`)],
+    ['was cut short before it was packed', (text: string) => text.slice(0, -1)],
+  ] as const)('is refused without being parsed if it %s', async ([, damage]) => {
+    const file = new Blob([gzipSync(damage(JSON.stringify(bundle)))]);
+    using parse = vi.spyOn(JSON, 'parse');
+    await expect(readBundle(file)).rejects.toThrow('damaged or incomplete');
+    expect(parse.mock.calls.some(([text]) => text.includes(bundle.format))).toBe(false);
+  });
+
+  it('is read with millions of values in an attachment, and with brackets and quotes in its texts', async () => {
+    const changes = { attachments: [{ name: '"[{\\', content: Array(2_100_000).fill(0) }], missing: [']'] };
+    expect((await readBundle(new Blob([packed(changes)]))).attachments[0]?.content).toHaveLength(2_100_000);
+    const wide = Buffer.from(JSON.stringify({ ...bundle, missing: ['\u225b'] }), 'utf16le');
+    expect((await readBundle(new Blob([wide]))).missing).toEqual(['\u225b']);
+  });
+
   it('is read if it is a bundle', async () => expect(await readBundle(new Blob([packed({})]))).toEqual(bundle));
 
   it('gets a report and the newer fields if 0.3.0 wrote it', async () => {
