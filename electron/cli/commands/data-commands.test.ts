@@ -1,5 +1,5 @@
 /** The commands for keys and leases on a bad day, against a real store behind its real API. */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createRouterClient } from '@orpc/server';
@@ -160,6 +160,17 @@ it('`kv undo` ignores --yes if its relative time reaches back before an earlier 
     expect.stringMatching(/--to 20/),
     'fine',
   ]);
+});
+
+it("`kv undo --help` warns against repeating a relative time, in the manual's words", () => {
+  let help = '';
+  const program = createCliProgram('0', { writeOut: (text) => (help += text) });
+  const below = ({ commands }: typeof program, name: string) => commands.find((one) => one.name() === name) ?? program;
+  below(below(program, 'kv'), 'undo').outputHelp();
+  const page = readFileSync(join(import.meta.dirname, '../../../docs/operating/data.md'), 'utf8');
+  const [advice = 'no advice'] = /^If an undo is interrupted.*/m.exec(page.replaceAll('`', '')) ?? [];
+  expect(help.replaceAll('\n', ' ')).toContain(advice);
+  expect(help).not.toContain('safe to run the command again');
 });
 
 it('an interrupted `kv undo` prints working commands to continue it and to revert it', async () => {

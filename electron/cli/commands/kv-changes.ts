@@ -129,7 +129,8 @@ export const keyChangeCommands = [
     about: 'preview and revert key changes by writing the previous values back',
     notes: `
 A key is skipped if it was modified again after the changes that you are reverting.
-It is safe to run the command again.`,
+If an undo is interrupted, run the command that it prints. Do not repeat a command with a
+relative time such as --to 10m, because it would select a different period.`,
     args: {
       prefix: "revert only keys with this prefix ('' for all keys); required with --to, unless you use --match",
     },
