@@ -2,6 +2,7 @@ import { ArrowRight } from 'lucide-react';
 import { memo, useMemo } from 'react';
 import type { ClusterView, NodeView } from '../../../electron/contract/model/model.ts';
 import { seriesKey } from '../../../electron/contract/monitoring/series.ts';
+import { describeClusterVersions } from '../../../electron/shared/cluster-versions.ts';
 import { recommendedActionFor, unfinishedChangeActions } from '../../dialogs/outage/recommended-action.ts';
 import { OutageBanner } from '../../dialogs/outage/outage-band.tsx';
 import { RemedyButtons } from '../../dialogs/outage/remedy-buttons.tsx';
@@ -110,6 +111,12 @@ export const ClusterCard = memo(function ClusterCard({ cluster }: { cluster: Clu
             <dt className="text-faint">writes</dt>
             <dd className="mt-0.5 font-medium">
               {writesPerSecond === null ? <UnknownValue /> : `${formatCount(writesPerSecond)} /s`}
+            </dd>
+          </div>
+          <div>
+            <dt className="text-faint">version</dt>
+            <dd className="mt-0.5 font-medium">
+              {(reached ? describeClusterVersions(cluster) : null) ?? <UnknownValue />}
             </dd>
           </div>
         </dl>

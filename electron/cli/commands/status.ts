@@ -2,6 +2,7 @@
 import { fromJsonDiffs } from '../../contract/basics/json-diff.ts';
 import type { FleetSnapshot } from '../../contract/fleet.ts';
 import type { ClusterView, HostView } from '../../contract/model/model.ts';
+import { clusterVersionsOf, describeClusterVersions } from '../../shared/cluster-versions.ts';
 import type { TableColumns } from '../../contract/basics/table-columns.ts';
 import { defineCommand } from '../parsing/command.ts';
 import { printNote, printResult } from '../printing/result.ts';
@@ -32,11 +33,12 @@ const REDRAW_MS = 900;
 
 export const statusCommands = [
   defineCommand('cluster list', {
-    about: 'list all clusters with their nodes, leader and health',
+    about: 'list all clusters with their nodes, version, leader and health',
     engine: 'reading',
     async run(given, client) {
       const clusters = await awaitProbedClusters(client, undefined);
-      printResult(given, { clusters }, () => formatTable(clusters, clusterColumns) ?? 'No clusters yet.');
+      const listed = clusters.map((one) => ({ ...one, versions: clusterVersionsOf(one) }));
+      printResult(given, { clusters: listed }, () => formatTable(clusters, clusterColumns) ?? 'No clusters yet.');
     },
   }),
   ...(['cluster status [cluster]', 'status [cluster]'] as const).map((usage) =>
@@ -70,6 +72,7 @@ no client is being served; 5 health is unknown, the cluster is starting, or ther
 const clusterColumns: TableColumns<ClusterView> = {
   cluster: (one) => one.name,
   nodes: (one) => one.nodes.length,
+  version: (one) => describeClusterVersions(one) ?? 'unknown',
   leader: leaderOf,
   health: (one) => one.health.headline,
 };

@@ -50,7 +50,7 @@ describe('the JSON fields that the manual promises to scripts', () => {
   const schemas: Record<string, z.ZodType> = {
     status,
     'cluster status': status,
-    'cluster list': status,
+    'cluster list': z.object({ clusters: z.array(clusterViewSchema.extend({ versions: z.array(z.string()) })) }),
     'host health': z.object({ hosts: z.array(hostHealthSchema) }),
     audit: z.object({ entries: z.array(auditEntrySchema) }),
     'incident list': z.object({ incidents: z.array(incidentSchema) }),

@@ -272,7 +272,9 @@ describe.skipIf(!isBuilt)('the synod command line', () => {
     expect((await synod('stop', 'node-1')).said).toContain('Did you mean synod node stop NODE?');
     // For this command, exit code 2 would mean that changes are pending.
     expect((await synod('cluster', 'plan', '-o', 'yaml')).code).toBe(64);
-    expect(await succeeds('cluster', 'list')).toMatchObject({ clusters: [{ name: 'orders' }] });
+    expect(await succeeds('cluster', 'list')).toMatchObject({
+      clusters: [{ name: 'orders', versions: [expect.stringMatching(/^\d+\.\d+\.\d+$/)] }],
+    });
     const dead = await synod('host', 'add', 'dead', '--address', '127.0.0.99', '--port', '9', '--user', 'nobody');
     expect(dead.code).toBe(1);
     expect(dead.result).toMatchObject({ ok: false, error: { nextStep: expect.stringMatching(/./) } });
