@@ -38,14 +38,31 @@ function clusterThatIs(state: 'frozen' | 'replaced' | 'freezing' | 'standby', { 
     const tokens = new AuthTokens(backend, () => 0);
     return new ApiCaller({ backend, tokens, commonName: () => name, authorOf, isStandby }, null, true);
   };
+  const counted: GrpcCall['counted'][] = [];
   async function answered(path: string, request: Uint8Array, isStandby = true) {
-    const ask = async (name: string) =>
-      methods.get(path)?.(request, { caller: callerOf(name, isStandby), timeoutMs: 1000 } as GrpcCall);
+    const ask = async (name: string) => {
+      const call = { caller: callerOf(name, isStandby), counted: {}, timeoutMs: 1000 } as GrpcCall;
+      counted.push(call.counted);
+      return methods.get(path)?.(request, call);
+    };
     const results = await Promise.allSettled(NAMES.map(ask));
     return NAMES.filter((_, at) => results[at]?.status === 'fulfilled');
   }
-  return { callerOf, answered };
+  return { callerOf, answered, counted };
 }
+
+test.for([
+  ['standby', 'is a standby'],
+  ['frozen', 'has frozen'],
+  ['replaced', 'has frozen'],
+  ['freezing', 'has frozen'],
+] as const)('a %s cluster counts a client as turned away, but not a console or a standby', async ([state, why]) => {
+  const { answered, counted } = clusterThatIs(state);
+  await answered(RANGE, READ, false);
+  await answered(RANGE, READ, true);
+  const refusal = { outcome: 'turnedAway', error: expect.stringContaining(why) as string };
+  expect(counted).toEqual([{ refusal }, { refusal }, {}, {}, {}, {}]);
+});
 
 test.for(['replaced', 'freezing', 'standby'] as const)(
   "the standby's header shows no keys of a cluster that is %s, not even to root",

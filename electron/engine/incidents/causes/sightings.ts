@@ -19,7 +19,7 @@ const MAX_SHOWN = 3;
 /** As for incidents. A new standby is behind for a moment. */
 const MIN_RECORDED_MS = 5000;
 
-export interface Sighting extends Period, WithLastErrors {
+interface Sighting extends Period, WithLastErrors {
   readonly kind: IncidentKind;
   readonly title: string;
   readonly text: string;
