@@ -3,8 +3,8 @@ import * as z from 'zod';
 
 /**
  * `signed`: signed by a CA that the cluster trusts now. `unsigned`: the console did not have that CA's key.
- * `unverified`: the entry names another CA, such as a replaced one. Any host could forge an unsigned or unverified
- * entry.
+ * `unverified`: the entry names another CA, and no trusted one has vouched for it. Any host could forge an unsigned or
+ * unverified entry.
  */
 export const auditSignatureSchema = z.enum(['signed', 'unsigned', 'unverified']);
 

@@ -193,11 +193,14 @@ function install(course: Course, phase: HostPhase): ClusterStep[] {
 }
 
 function settle({ hosts, round }: Course): ClusterStep {
-  return onKeys('Replace the old certificates with the new certificates', async (keys, { claim }) => {
+  return onKeys('Replace the old certificates with the new certificates', async (keys, { deps, cluster, claim }) => {
     const members = hosts.all.map(({ member }) => member);
     // Skipped nodes get their certificates from a later run or an apply.
     for (const member of members) await keys.ofNode(member, 'invalid');
-    if (round !== 'renew') await claim.recordProgress();
+    if (round !== 'renew') {
+      await claim.recordProgress();
+      await deps.audit.vouch(cluster.clusterId);
+    }
     await keys.rotation.settle(members.map(({ nodeId }) => nodeId));
     await keys.issuers.share();
   });

@@ -96,13 +96,12 @@ export const certificateRotationChange: Change<Order, CertificateRotationFacts, 
     };
     const isFinished =
       order.finish && !order.authority && keys.former === 'none' && keys.rotation === null && order.ca === undefined;
-    const isLost = order.authority && !keys.hasKey;
     const { next = null } = facts;
     const refusal = refusalOf(order, facts) ?? (next instanceof FailureError && !isFinished ? next : null);
     if (order.ca !== undefined && !(next instanceof FailureError)) progress.issuer = next;
     return {
       kind: 'certificatesRotate',
-      title: isLost ? `Replace the CA of ${name} without its key` : `Replace the certificates of ${name}`,
+      title: titleOf(order, facts),
       cluster,
       // Allow a repair during an unfinished restore or recovery, which cannot be resumed or repeated without valid
       // certificates and the CA key.
@@ -120,6 +119,11 @@ export const certificateRotationChange: Change<Order, CertificateRotationFacts, 
     };
   },
 };
+
+function titleOf({ authority, finish }: Order, { cluster: { name }, keys }: CertificateRotationFacts): string {
+  if (authority) return `Replace the CA of ${name}${keys.hasKey ? '' : ' without its key'}`;
+  return finish ? `Finish the CA replacement of ${name}` : `Replace the certificates of ${name}`;
+}
 
 /** The end of a rotation is a lockout, because Synod cannot know whether every client has the new files. */
 function risksOf({ authority, finish }: Order, { cluster: { name }, keys }: CertificateRotationFacts): PlannedRisk[] {

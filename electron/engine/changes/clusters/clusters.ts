@@ -54,7 +54,8 @@ export async function abandonChanges(
   if (order && has('reseed'))
     return runChangeInOperation(deps, abandonGenerationChange, { order: { clusterId, order }, run });
   const members = store.listMembers(clusterId);
-  if (has('certificates')) await keysOf(clusterId).giveUpRotation(members.map(({ nodeId }) => nodeId));
+  const nodeIds = members.map(({ nodeId }) => nodeId);
+  if (has('certificates')) await keysOf(clusterId).giveUpRotation(nodeIds, () => deps.audit.vouch(clusterId));
   store.transaction(() => {
     for (const member of members)
       if (given.some(({ nodeId }) => nodeId === member.nodeId))

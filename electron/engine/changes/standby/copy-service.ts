@@ -105,9 +105,10 @@ function certificateSteps(gap: ServiceGap, hosts: ReturnType<typeof certificateR
     run: (work) => run(work.deps.keysOf(work.cluster.clusterId), work),
   });
   const take = (kept: readonly string[]) =>
-    onKeys("Take the source's CAs", (keys) =>
-      takeAuthorities(keys, { ...source.authorities, signer, trusted: [...kept, ...trusted] }),
-    );
+    onKeys("Take the source's CAs", async (keys, { deps, cluster }) => {
+      await takeAuthorities(keys, { ...source.authorities, signer, trusted: [...kept, ...trusted] });
+      if (kept.length > 0) await deps.audit.vouch(cluster.clusterId);
+    });
   const install = (stage: string) => installCertificates(hosts, { stage, says: stage.toLowerCase(), renews: 'none' });
   const discard = onKeys("Discard the nodes' certificates", async (keys, { claim }) => {
     // The hosts will soon trust no record that the old CA has signed.

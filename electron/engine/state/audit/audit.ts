@@ -39,6 +39,7 @@ export class AuditLog {
   readonly logs: ClusterAuditLogs;
   readonly #sharing: AuditLogSharing;
   #read: AuditLogExchange = async () => {};
+  #vouch: AuditLogExchange = async () => {};
   readonly #store: FleetStore;
   readonly #clock: () => number;
   /** Reasons for running operations, by operation id. */
@@ -155,9 +156,18 @@ export class AuditLog {
   }
 
   /** From now on, the logs of clusters are exchanged with their hosts. */
-  connect({ send, read }: { send: AuditLogExchange; read: AuditLogExchange }): void {
+  connect({ send, read, vouch }: Record<'send' | 'read' | 'vouch', AuditLogExchange>): void {
     this.#sharing.send = send;
     this.#read = read;
+    this.#vouch = vouch;
+  }
+
+  /**
+   * Signs with the new CA the entries that the old one has signed. Call it just before the old CA is dropped. Only the
+   * console that drops it may vouch: one that learns of it later may have read entries that a leaked key has signed since.
+   */
+  vouch(clusterId: string): Promise<void> {
+    return this.#vouch(clusterId);
   }
 
   /** Takes the entries that other consoles have written since a host last reported. */

@@ -7,6 +7,7 @@ import type { FleetStore } from '../store/store.ts';
 import {
   type LoggedOperation,
   LOCAL_AUDIT_BYTES,
+  isVouchedCopy,
   lastStopOrStartByNode,
   operationsIn,
   retainedAuditEntries,
@@ -97,7 +98,8 @@ export class ClusterAuditLogs {
       for (const one of found) {
         const kept = { ...one, receivedAtUnixMs: this.#clock() };
         const known = entries.get(kept.entry.operationId);
-        if (known === undefined || supersedesAuditEntry(kept, known)) this.#put({ ...known, ...kept });
+        if (known !== undefined && isVouchedCopy(kept, known)) this.#put({ ...known, sealed: kept.sealed });
+        else if (known === undefined || supersedesAuditEntry(kept, known)) this.#put({ ...known, ...kept });
       }
       this.retained(clusterId);
     });

@@ -20,7 +20,7 @@ let beforeEnd: (operation: Operation) => Promise<void>;
 
 function startEngine(): void {
   audit = new AuditLog({ store, clock: () => nowUnixMs });
-  audit.connect({ send: async () => void sent++, read: async () => {} });
+  audit.connect({ send: async () => void sent++, read: async () => {}, vouch: async () => {} });
   audit.follow({
     onChange: (listener: typeof onChange) => (onChange = listener),
     beforeEnd: (record: typeof beforeEnd) => (beforeEnd = record),

@@ -200,8 +200,9 @@ export class ClusterTlsKeys {
   /**
    * Ends a rotation on this computer, so that a plan shows what the hosts lack. Reverts to the old CA if possible, and
    * otherwise keeps the issued certificates. In both cases the clients' files match afterwards. Can be repeated.
+   * `beforeCaDropped` runs while the new CA signs and the old one is still trusted.
    */
-  async giveUpRotation(nodeIds: readonly string[]): Promise<void> {
+  async giveUpRotation(nodeIds: readonly string[], beforeCaDropped?: () => Promise<void>): Promise<void> {
     const { rotation } = this;
     const begun = await rotation.current();
     if (begun === null) return;
@@ -218,7 +219,10 @@ export class ClusterTlsKeys {
       return this.issuers.share();
     }
     await rotation.skipToEnd(begun);
-    if (begun.authority) await this.renewClients({ all: false });
+    if (begun.authority) {
+      await this.renewClients({ all: false });
+      await beforeCaDropped?.();
+    }
     await rotation.settle(nodeIds);
     await this.issuers.share();
   }

@@ -102,7 +102,7 @@ export class AuditLogReplicator {
       this.#sending.add(sent);
       return background.track('send audit entries', sent);
     };
-    audit.connect({ send, read: (clusterId) => this.read(clusterId) });
+    audit.connect({ send, read: (clusterId) => this.read(clusterId), vouch: (clusterId) => this.#vouch(clusterId) });
     background.every(KEEP_ALIVE_MS, 'renew the audit log', () => audit.keepAlive());
     background.onStop(unsubscribe);
   }
@@ -154,6 +154,24 @@ export class AuditLogReplicator {
     return clusters.flatMap(({ clusterId, name }) =>
       this.#answers.get(clusterId) === before.get(clusterId) ? name : [],
     );
+  }
+
+  /** See `AuditLog.vouch`. The hosts get the new lines when the change ends. */
+  async #vouch(clusterId: string): Promise<void> {
+    const { store, audit, keysOf } = this.#deps;
+    await this.read(clusterId, { isForced: true });
+    const { certificates, pair } = await keysOf(clusterId).authorityHere();
+    if (pair === null) return;
+    const verifyFormer = createSignatureVerifier(certificates.filter((one) => one !== pair.certificate));
+    store.transaction(() => {
+      for (const kept of audit.logs.entries(clusterId)) {
+        const fields = kept.sealed?.signature === 'signed' ? tryParseJson(objectSchema, kept.sealed.line) : null;
+        if (fields === null || verifyFormer(fields).kind !== 'valid') continue;
+        // The line may have fields that this release does not know.
+        const { signature: _, ...entry } = fields;
+        audit.logs.seal(kept, signAuditEntry(entry, pair));
+      }
+    });
   }
 
   async #exchange(clusterId: string, how: 'read' | 'write', isAsked: (member: StoredMember) => boolean): Promise<void> {
@@ -315,7 +333,7 @@ interface VerifiedAuditLine {
  * A line of a cluster's audit log on a host: one JSON object for each version of an entry, signed like the record.
  * `authority` null: this console does not have the CA key.
  */
-function signAuditEntry(entry: ClusterAuditEntry, authority: KeyPair | null): Sealed {
+function signAuditEntry(entry: object, authority: KeyPair | null): Sealed {
   if (authority === null) return { line: JSON.stringify(entry), signature: 'unsigned' };
   return { line: JSON.stringify({ ...entry, signature: caSignatureOf(entry, authority) }), signature: 'signed' };
 }

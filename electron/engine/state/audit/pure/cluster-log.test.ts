@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import {
+  entryAfterGap,
   operationEndTime,
   MAX_AUDIT_LOG_BYTES,
   operationsIn,
@@ -45,6 +46,14 @@ it.each<[Signature, number, Signature, boolean]>([
 
 it("an unsigned audit entry never replaces this console's own entry", () => {
   expect(supersedesAuditEntry(kept('unsigned', { version: 3 }), kept('unsigned', { version: 2 }, null))).toBe(false);
+});
+
+it('an audit log has no gap if a new CA has signed its known entries again', () => {
+  const [old, next] = ['o-old00001', 'o-next0001'].map((operationId, at) =>
+    kept('unverified', { operationId, startedAtUnixMs: at }),
+  );
+  expect(entryAfterGap(['another line'], { known: [old!], found: [old!.entry, next!.entry] })).toBeUndefined();
+  expect(entryAfterGap(['another line'], { known: [old!], found: [next!.entry] })).toBe('o-next0001');
 });
 
 it('an audit entry cannot extend its operation into the future by claiming a later end', () => {

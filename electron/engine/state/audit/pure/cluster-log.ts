@@ -119,8 +119,17 @@ export function entryAfterGap(
   const [oldest] = found.filter(isOrdinary).toSorted((a, b) => a.startedAtUnixMs - b.startedAtUnixMs);
   const earlier = known.filter(({ entry }) => entry.startedAtUnixMs <= (oldest?.startedAtUnixMs ?? 0));
   const onHost = new Set(lines);
-  const isJoined = earlier.some(({ entry, sealed }) => isOrdinary(entry) && onHost.has(sealed?.line ?? ''));
+  // A new CA signs a known entry again, which changes its line.
+  const isOnHost = ({ entry, sealed }: LocalAuditEntry) =>
+    onHost.has(sealed?.line ?? '') || entry.operationId === oldest?.operationId;
+  const isJoined = earlier.some((kept) => isOrdinary(kept.entry) && isOnHost(kept));
   return earlier.length > 0 && !isJoined ? oldest?.operationId : undefined;
+}
+
+/** Whether `found` is `known` with the signature of a new CA. */
+export function isVouchedCopy(found: LocalAuditEntry, known: LocalAuditEntry): boolean {
+  const isNowSigned = known.sealed?.signature === 'unverified' && found.sealed?.signature === 'signed';
+  return isNowSigned && JSON.stringify(found.entry) === JSON.stringify(known.entry);
 }
 
 /** Whether `found`, from a host, replaces what is known of its entry. Only a signed version replaces a signed one. */

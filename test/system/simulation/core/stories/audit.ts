@@ -1,15 +1,19 @@
 /** The hosts keep one audit log for all consoles. */
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect } from 'vitest';
 import { runChange } from '../../../../../electron/contract/change-kinds.ts';
 import { ClusterTrend } from '../../../../../cluster-node/shared/judgement/cluster-trend.ts';
 import { auditLogPathOf } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { incidentThresholdsSchema } from '../../../../../electron/contract/incidents/incidents.ts';
+import { caSignatureOf } from '../../../../../electron/engine/changes/sharing/record/signature.ts';
 import { currentProblems } from '../../../../../electron/engine/incidents/tracking/pure/troubles.ts';
 import { MAX_AUDIT_LOG_BYTES } from '../../../../../electron/engine/state/audit/pure/cluster-log.ts';
 import type { Desk } from '../../../../simulation/fleet/stories/desk.ts';
+import { createStandby } from '../../../../simulation/fleet/stories/pair.ts';
 import type { Stage } from '../../../../simulation/fleet/stories/stage.ts';
 import { saying, story } from '../../../../simulation/fleet/stories/story.ts';
+import { STANDBY } from '../../../../simulation/fleet/world.ts';
 
 /** It does not have the CA key. */
 async function adopted(stage: Stage, hosts?: number[]): Promise<Desk> {
@@ -179,13 +183,51 @@ describe('the audit log of a cluster', () => {
     expect(log.read()).toContain('nodeStop');
   });
 
-  story('calls the entries of a replaced CA unverified, on every console', async (ann, stage) => {
+  story('stays signed on every console after a CA replacement, whose entry names the new CA', async (ann, stage) => {
+    const passphrase = 'a simulated passphrase';
+    const bob = await adopted(stage);
+    const exportKeys = () => ann.calls.clusters.exportKeys({ clusterId: ann.clusterId, passphrase });
+    await bob.calls.clusters.importKeys({ sealed: (await exportKeys()).sealed, passphrase });
+    await bob.done(bob.act('nodeStart', 3));
+    await ann.done(ann.rotate({ authority: true }));
+    await ann.done(ann.rotate({ finish: true }));
+    const [finish] = await ann.calls.audit.list({ limit: 1 });
+    const { authority } = await exportKeys();
+    await bob.adopt(authority);
+    expect(finish).toMatchObject({ title: 'Finish the CA replacement of main', outcome: saying(authority) });
+    for (const desk of [ann, bob, await adopted(stage)]) {
+      const entries = await desk.calls.audit.list({ limit: 100 });
+      const changes = entries.filter(({ kind }) => /^(clusterCreate|nodeStart|certificatesRotate)$/.test(kind));
+      expect(changes.map(({ signature }) => signature)).toEqual(['signed', 'signed', 'signed', 'signed']);
+    }
+  });
+
+  story(
+    'gets no signature from a new CA for a forged entry, or for one that the old CA signs later',
+    async (ann, stage) => {
+      const log = await logOn(1, ann, stage);
+      const { signature, ...real } = JSON.parse(log.read().split('\n').at(-1) ?? '') as { signature: object };
+      const add = (entry: object) => log.write(`${log.read()}\n${JSON.stringify(entry)}`);
+      const { tls } = await ann.calls.clusters.access({ clusterId: ann.clusterId });
+      const read = (end: string) => readFileSync(tls!.ca.replace(/pem$/, end), 'utf8');
+      const leaked = { certificate: read('pem'), key: read('key') };
+      add({ ...real, operationId: 'o-otherca1', kind: 'otherCa', signature: { ...signature, authority: 'AA' } });
+      add({ ...real, operationId: 'o-stripped', kind: 'stripped' });
+      await ann.done(ann.rotate({ authority: true, finish: true }));
+      const late = { ...real, operationId: 'o-leaked01', kind: 'leaked' };
+      add({ ...late, signature: caSignatureOf(late, leaked) });
+      const forged = ['leaked succeeded unverified', 'otherCa succeeded unverified', 'stripped succeeded unsigned'];
+      expect((await othersAt(ann)).toSorted()).toEqual(forged);
+      const genuine = ['certificatesRotate succeeded signed', CREATED];
+      expect((await othersAt(await adopted(stage))).toSorted()).toEqual([...genuine, ...forged]);
+    },
+  );
+
+  story("stays signed on a standby that follows its source's CA replacement", async (ann) => {
+    await createStandby(ann, [4]);
     await ann.done(ann.rotate({ authority: true, finish: true }));
-    const shown = ['clusterCreate succeeded unverified', 'certificatesRotate succeeded signed'];
-    expect(await othersAt(await adopted(stage))).toEqual(shown);
-    expect(await ann.calls.audit.list({ limit: 2 })).toMatchObject([
-      { signature: 'signed' },
-      { signature: 'unverified' },
-    ]);
+    const entries = await ann.calls.audit.list({ limit: 100, cluster: STANDBY });
+    expect(entries.length).toBeGreaterThan(1);
+    expect(new Set(entries.map(({ signature }) => signature))).toEqual(new Set(['signed']));
   });
 });
