@@ -84,15 +84,14 @@ export async function requestBackup(
 
 /** Throws FailureError `notFound`, `backupFailed`. */
 export function testBackup(deps: LiveFleetContext, clusterId: string): Operation {
-  const { store, operations, nodes } = deps;
+  const { store, operations, nodes, audit } = deps;
   const { name, duties } = store.cluster(clusterId);
   const refusal = frozenBackupRefusal(store, store.cluster(clusterId));
   if (refusal) throw refusal;
   const tester = chooseBackupTester(nodes.status(clusterId));
   const { hostId } = tester;
   const host = store.getHost(hostId)?.name ?? null;
-  // Has no cluster id, because that would block other operations on the cluster.
-  return operations.begin({ kind: 'clusterBackup', title: `Test the backups of ${name}` }, async (run) => {
+  const test = async (run: OperationRun) => {
     let outcome = '';
     await run.step({ hostId, host, step: 'Back up' }, async () => {
       const answer = await requestBackup(deps, tester, { run, cluster: name });
@@ -109,5 +108,10 @@ export function testBackup(deps: LiveFleetContext, clusterId: string): Operation
       return { state: 'succeeded', detail: `from ${note.nodeName}` };
     });
     return outcome;
-  });
+  };
+  const about = { kind: 'clusterBackup', title: `Test the backups of ${name}` } as const;
+  // Has no cluster id, because that would block other operations on the cluster.
+  return operations.begin(about, (run) =>
+    audit.of({ ...about, operationId: run.operationId, cluster: name, why: null, plan: null }, () => test(run)),
+  );
 }

@@ -31,6 +31,7 @@ it('the destroy dialog lists unarchived revisions, and deletes nothing until the
     (await runChange(client, { kind: 'backupSettings', clusterId, store: { kind: 'folder', path } })).operationId,
   );
   await succeeded(client, (await client.backups.test({ clusterId })).operationId);
+  expect(await client.audit.list({ limit: 1 })).toMatchObject([{ kind: 'clusterBackup', cluster: 'orders' }]);
   rmSync(path, { recursive: true });
   const { revision } = await client.keys.put({
     clusterId,
