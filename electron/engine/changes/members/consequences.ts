@@ -199,11 +199,12 @@ function warningsOf(input: MembershipChangeContext, quorums: readonly QuorumAtSt
   const warnings = warningsDuringChange(quorums, member?.name).map(
     (text): Advice => (stopsWrites ? { kind: 'outage', text } : text),
   );
-  if (after && now && after.tolerates < now.tolerates)
+  // A refusal explains a change that would leave no quorum.
+  if (after && now && after.tolerates >= 0 && after.tolerates < now.tolerates)
     warnings.push(
       `Afterwards ${after.tolerates === 0 ? 'no failure is' : after.tolerates === 1 ? '1 failure is' : `${after.tolerates} failures are`} tolerated.`,
     );
-  if (after && after.voters % 2 === 0 && change.kind !== 'move')
+  if (after && after.voters > 0 && after.voters % 2 === 0 && change.kind !== 'move')
     warnings.push(`${after.voters} voters tolerate no more failures than ${after.voters - 1}; use an odd number.`);
   if (member && isRunningRival(member))
     warnings.push({

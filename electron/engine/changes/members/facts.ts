@@ -1,6 +1,7 @@
 /** What the plan of a change of members is made from. */
 
 import type { MembershipChange } from '../../../contract/changes/members.ts';
+import { hasFolderScript } from '../../hosts/port/probes.ts';
 import type { ClusterStatus } from '../../monitoring/status/cluster-status.ts';
 import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { FailureError } from '../../state/failures/failure.ts';
@@ -9,6 +10,7 @@ import type { StoredCluster, StoredMember } from '../../state/store/records.ts';
 import { findOldGenerationData } from '../generations/restore/set-aside-data.ts';
 import type { ClusterContext } from '../install/host/context.ts';
 import { unsafeDiskRefusals } from '../install/host/unsafe-disks.ts';
+import { missingFolderFinding, objectionsToHost } from '../install/plan/fitness.ts';
 import { rebootObjections } from '../install/plan/lifetime-fitness.ts';
 import { staleClusterRecordAdvice } from '../sharing/record/shared-record.ts';
 import { catchRefusal } from '../runner/admission.ts';
@@ -79,12 +81,29 @@ async function diskRefusals(
   deps: ClusterContext,
   { cluster, change, member }: Pick<MembershipFacts, 'cluster' | 'change' | 'member'>,
 ): Promise<Advice[]> {
-  if (change.kind === 'remove' || change.allowUnsafeDisk) return [];
+  if (change.kind === 'remove') return [];
   const { dataFolder } = change;
   const begun = change.kind === 'move' ? member?.moving?.to : otherMemberOnHost(deps.store, change)?.dataFolder;
   const hostId = change.kind === 'move' ? member?.hostId : change.hostId;
   if (hostId === undefined || begun === dataFolder) return [];
+  // A move creates its folder.
+  const missing = change.kind === 'move' ? [] : await missingFolderRefusals(deps, cluster, change);
+  if (missing.length > 0 || change.allowUnsafeDisk) return missing;
   return await unsafeDiskRefusals(deps, { place: cluster.place, hostId, dataFolder });
+}
+
+/** A host that cannot be read is not refused here, because its inspection reports that. */
+async function missingFolderRefusals(
+  { hosts, port }: ClusterContext,
+  { place }: StoredCluster,
+  { hostId, dataFolder }: NewMemberChange,
+): Promise<Advice[]> {
+  if (dataFolder === null || !hosts.isReachable(hostId)) return [];
+  const isMissing = async (asRoot: boolean) =>
+    (await port.read(hasFolderScript, dataFolder, { login: { hostId, asRoot } }).catch(() => null)) === false;
+  // Root may see a folder that the login cannot.
+  if (!(await isMissing(false)) || (place === 'system' && !(await isMissing(true)))) return [];
+  return objectionsToHost(hosts.get(hostId).name, [missingFolderFinding(dataFolder)]).refusals;
 }
 
 /** Backups are copied to other nodes, but data that was set aside is not. */

@@ -245,6 +245,8 @@ describe('the preview of a membership change', () => {
     [add, { voters: 3 }, ['4 voters tolerate no more failures than 3']],
     [remove(3), { voters: 4 }, []],
     [remove(3), { voters: 3 }, ['Afterwards no failure is tolerated', 'use an odd number']],
+    [remove(2), degraded, ['use an odd number']],
+    [remove(1), { voters: 1 }, []],
     [replace(3, 9), { voters: 5 }, []],
     [replace(3, 9), { voters: 3 }, [tight]],
     [replace(1, 9), { voters: 1 }, [tight]],

@@ -45,15 +45,19 @@ export interface HostFitnessInput {
 export function judgeHostFitness(input: HostFitnessInput): HostCheckFinding[] {
   const { gathered, programs, data, ports } = input;
   const withData = data ?? programs;
-  const missing = `The data directory ${data?.path} does not exist, or is not a directory`;
-  const make = 'Correct the path, mount the disk there or create the directory.';
   return [
     ...platformFindings(gathered.facts),
     placeFinding(input),
-    ...(data?.exists === false ? [blockingFinding('noFolder', warningCheck('data folder', missing, make))] : []),
+    ...(data?.exists === false ? [missingFolderFinding(data.path)] : []),
     ...(withData === null ? [] : diskFindings(withData)),
     ...[...new Set(ports)].map((port) => portFinding(port, input)),
   ];
+}
+
+export function missingFolderFinding(dataFolder: string): HostCheckFinding {
+  const missing = `The data directory ${dataFolder} does not exist, or is not a directory`;
+  const make = 'Correct the path, mount the disk there or create the directory.';
+  return blockingFinding('noFolder', warningCheck('data folder', missing, make));
 }
 
 /** For a plan: the reasons to refuse the host, and the host checks that would fail. */

@@ -16,6 +16,18 @@ const refusals = async (ann: Desk, change: MembershipChange) =>
 const nodesOn = (stage: Stage, host: number) => stage.host(host).files.list(stage.place.nodesDir);
 
 describe('membership changes', () => {
+  story('are refused in the preview if the data directory of the new node does not exist', async (ann) => {
+    const { nodeId } = await ann.nodeOn(1);
+    const missing = { ...add(ann, 4), dataFolder: '/srv/typo' };
+    for (const change of [
+      missing,
+      { ...missing, allowUnsafeDisk: true },
+      { ...missing, kind: 'replace' as const, nodeId },
+    ])
+      expect(await refusals(ann, change)).toEqual([expect.stringContaining('/srv/typo does not exist')]);
+    expect(await refusals(ann, { ...missing, dataFolder: '/srv' })).toEqual([]);
+  });
+
   story('grow a cluster from three nodes to five and back, under write load', async (ann, stage) => {
     await stage.underLoad(async () => {
       for (const host of [4, 5]) await ann.done(ann.changeMembers(add(ann, host)));
