@@ -27,9 +27,13 @@ interface WriteLoss {
   readonly isCertain: boolean;
 }
 
-/** Which writes an action would stop. null: none, or they have stopped already. */
-export function writeLossOf(consequence: ActionConsequence): WriteLoss | null {
+/** Which writes an action would stop. null: none, or they have stopped already. `cluster`: its name, to include it. */
+export function writeLossOf(consequence: ActionConsequence, cluster?: string): WriteLoss | null {
   const { before, after, isClosed, expectedUnavailabilityMs: ms } = consequence;
   if (isClosed || before.writable === false || after.writable === true) return null;
-  return { what: ms === null ? 'all writes' : `writes for ${formatDuration(ms)}`, isCertain: after.writable === false };
+  const writes = cluster === undefined ? 'writes' : `writes to ${cluster}`;
+  return {
+    what: ms === null ? `all ${writes}` : `${writes} for ${formatDuration(ms)}`,
+    isCertain: after.writable === false,
+  };
 }

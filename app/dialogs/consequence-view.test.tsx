@@ -1,6 +1,7 @@
 import { renderToStaticMarkup } from 'react-dom/server';
 import { expect, it } from 'vitest';
 import type { ActionConsequence } from '../../electron/contract/changes/actions.ts';
+import type { ClusterView } from '../../electron/contract/model/model.ts';
 import { ActionConsequenceView } from './consequence-view.tsx';
 
 it("a refused action's preview says where in the console to find the remedy", () => {
@@ -18,4 +19,16 @@ it("a refused action's preview says where in the console to find the remedy", ()
     <ActionConsequenceView consequence={consequence as ActionConsequence} cluster={null} />,
   );
   expect(html).toContain('Nodes › Status');
+});
+
+it('names the cluster before the duration if an action stops writes for a while', () => {
+  const [before, after] = [true, false].map((writable) => ({ working: 1, voters: 1, tolerates: 0, writable }));
+  const consequence = { refusals: [], warnings: [], runsOnHosts: [], before, after, expectedUnavailabilityMs: 1800 };
+  const html = renderToStaticMarkup(
+    <ActionConsequenceView
+      consequence={consequence as unknown as ActionConsequence}
+      cluster={{ name: 'orders', nodes: [] } as unknown as ClusterView}
+    />,
+  );
+  expect(html).toContain('This stops writes to orders for 1.8 s.');
 });

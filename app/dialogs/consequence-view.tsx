@@ -17,7 +17,7 @@ export function ActionConsequenceView(props: {
   compact?: boolean;
 }) {
   const { consequence } = props;
-  const loss = writeLossOf(consequence);
+  const loss = writeLossOf(consequence, props.cluster?.name);
   const bringsBack = consequence.before.writable === false && consequence.after.writable === true;
   const stopping = consequence.isClosed ? 'Commits' : 'Writes';
   const [before, after] = [consequence.before, consequence.after].map(describeQuorum);
@@ -39,7 +39,7 @@ export function ActionConsequenceView(props: {
         <MessageList items={consequence.warnings} tone="warning" />
       ) : (
         <MessageList
-          title={`This ${loss.isCertain ? 'stops' : 'may stop'} ${loss.what}${props.cluster === null ? '' : ` to ${props.cluster.name}`}.`}
+          title={`This ${loss.isCertain ? 'stops' : 'may stop'} ${loss.what}.`}
           items={consequence.warnings}
           tone="danger"
         />

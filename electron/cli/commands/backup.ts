@@ -11,7 +11,7 @@ import { firstRestorableUnixMs, type RestorePoint } from '../../../cluster-node/
 import type { BackupContent, ListedBackup } from '../../contract/changes/backup.ts';
 import {
   type BackupSettingsChange,
-  describeBackupSettings,
+  backupSettingsSentences,
   describeBackupCopies,
   describeRestoreGap,
   restorablePeriodSuffix,
@@ -211,7 +211,7 @@ async function configure(given: CommandArgs<typeof configureOptions> & { cluster
     );
   if (!hasChange) {
     if (!given.backupEvery)
-      throw new UsageError(`specify at least one option. Backups of ${name} are ${describeBackupSettings(settings)}`);
+      throw new UsageError(`specify at least one option. ${backupSettingsSentences(name, settings)}`);
     const { result, report } = await changeSettings(given, client, { cluster, wanted });
     return printResult(given, result, () => report);
   }

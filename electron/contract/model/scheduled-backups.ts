@@ -153,8 +153,19 @@ export function formatRetention({ hours, days, weeks }: BackupRetention = DEFAUL
 
 /** Such as "keeping 24 hourly, 7 daily and 4 weekly, encrypted, sent to /mnt/backups". */
 export function describeBackupSettings(settings: BackupSettings): string {
-  const sse = settings.store?.kind === 's3' && settings.store.sse;
-  return `${describeHandling(summarizeBackupSettings(settings))}${sse ? ` with server-side encryption (${sse})` : ''}`;
+  return `${describeHandling(summarizeBackupSettings(settings))}${describeServerEncryption(settings)}`;
+}
+
+/** Such as "Backups of orders are encrypted, and are sent to /mnt/backups. Synod keeps 7 daily backups." */
+export function backupSettingsSentences(cluster: string, settings: BackupSettings): string {
+  const { keep, isEncrypted, location } = summarizeBackupSettings(settings);
+  const where =
+    location === null ? 'stay on the hosts' : `are sent to ${location}${describeServerEncryption(settings)}`;
+  return `Backups of ${cluster} are ${isEncrypted ? '' : 'not '}encrypted, and ${where}. Synod keeps ${describeKeep(keep)} backups.`;
+}
+
+function describeServerEncryption({ store }: BackupSettings): string {
+  return store?.kind === 's3' && store.sse ? ` with server-side encryption (${store.sse})` : '';
 }
 
 function describeKeep({ hours, days, weeks }: BackupRetention = DEFAULT_BACKUP_RETENTION): string {

@@ -54,7 +54,9 @@ function outcomeOf(change: BackupSettingsChange, stored: Partial<StoredCluster> 
 }
 
 it('the outcome of a backup settings change names the destination, and what is needed before backups start', () => {
-  expect(outcomeOf(folder('/mnt/b'))).toContain('/mnt/b');
+  expect(outcomeOf(folder('/mnt/b'))).toMatch(
+    /^Backups of \S+ are not encrypted, and are sent to \/mnt\/b\. Synod keeps .* backups\./,
+  );
   expect(outcomeOf({})).not.toContain('No backups are taken');
   expect(outcomeOf({}, { settings: {} })).toContain('until you set a backup interval');
   const lastApplied = { heartbeatMs: 50, electionTimeoutMs: 300, settings: {} };

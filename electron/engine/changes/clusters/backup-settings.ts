@@ -12,7 +12,7 @@ import { hostPaths } from '../../../../cluster-node/shared/contract/host/host-la
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   type BackupSettingsChange,
-  describeBackupSettings,
+  backupSettingsSentences,
   formatRetention,
 } from '../../../contract/model/scheduled-backups.ts';
 import { titleWithChanges } from '../../../contract/model/settings.ts';
@@ -62,7 +62,7 @@ export const backupSettingsChange: Change<BackupSettingsChange & { clusterId: st
       edit: (present) => withBackupSettings(present, wanted),
       outcome: ({ duties: { backups = {} } }) =>
         [
-          `Backups of ${name} are ${describeBackupSettings(backups)}.`,
+          backupSettingsSentences(name, backups),
           ...(facts.warnings ?? []),
           ...(first.isMissing() && !facts.warnings?.length ? [NOT_SENT_YET] : []),
           ...(left !== undefined && left !== (backups.store && formatBackupDestination(backups.store))

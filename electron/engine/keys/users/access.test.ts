@@ -112,6 +112,14 @@ it('enabling authentication partly refuses a client whose permission covers only
   });
 });
 
+it('a preview names a lost permission once if one used prefix contains the other', async () => {
+  await addUser('writer', [below('', 'read')]);
+  recent = recentClients([recentClient({ certificate: 'writer' }, { uses: [put, { ...put, prefix: '' }] })]);
+  expect((await preview(enable)).callers).toMatchObject([
+    { reason: 'As writer, it loses the permission to write keys, which it may need.' },
+  ]);
+});
+
 it('enabling authentication is a lockout if it refuses recent clients, and changes nothing until that is accepted', async () => {
   const { risks } = await preview(enable);
   expect(risks).toMatchObject([{ kind: 'lockout' }]);

@@ -66,7 +66,8 @@ function effectOn(
   const name = nameOf(client) ?? '';
   if (client.user === change.newPasswordOf && usesPassword)
     return { verdict: 'refused', reason: `It logs in with the old password of ${name}.` };
-  const denied = now.verdict === 'limited' ? [...new Set(uses.flatMap((use) => newlyDenied(use, name, change)))] : [];
+  const denied =
+    now.verdict === 'limited' ? describeDenials(uses.flatMap((use) => newlyDenied(use, name, change))) : [];
   if (denied.length === 0) return was.reason === now.reason ? null : now;
   const reason = `As ${name}, it loses the permission to ${formatList(denied, 'or')}, which it may need.`;
   return { verdict: 'partlyRefused', reason };
@@ -89,11 +90,27 @@ function judge(rules: AccessRules, client: Client): Judgement {
   return { verdict: 'limited', reason: `As ${name}, it may only ${may}${more > 0 ? `; and ${more} more` : ''}.` };
 }
 
+/** `prefix` null: the client may no longer call a method. `isPartial`: it keeps some of the keys. */
+interface Denial {
+  readonly action: string;
+  readonly prefix: string | null;
+  readonly isPartial?: boolean;
+}
+
+/** Omits a prefix that lies within another. */
+function describeDenials(denials: readonly Denial[]): string[] {
+  const isWithinOther = ({ action, prefix }: Denial) =>
+    denials.some((one) => one.action === action && one.prefix !== prefix && prefix?.startsWith(one.prefix ?? ''));
+  const describe = ({ action, prefix, isPartial }: Denial) =>
+    prefix === null ? action : `${action} ${isPartial ? 'some ' : ''}keys${prefix === '' ? '' : ` under ${prefix}`}`;
+  return [...new Set(denials.filter((one) => !isWithinOther(one)).map(describe))];
+}
+
 /** A prefix that the kept permissions cover only in part counts as denied, because the client may use any key in it. */
-function newlyDenied(use: KeyUse, name: string, { before, after }: AccessTransition): string[] {
+function newlyDenied(use: KeyUse, name: string, { before, after }: AccessTransition): Denial[] {
   const { method, prefix } = use;
   const hadAll = !before.isEnabled || isRoot(before, name);
-  if (prefix === null) return hadAll && ROOT_ONLY.test(method) ? [`call ${method}`] : [];
+  if (prefix === null) return hadAll && ROOT_ONLY.test(method) ? [{ action: `call ${method}`, prefix }] : [];
   // Nodes record a prefix as text, which loses any bytes that are not valid text.
   const used = { kind: 'prefix', key: keyText(Buffer.from(prefix.replace(/\ufffd.*/s, ''))) } as const;
   const kept = permissionsOf(after, name);
@@ -102,7 +119,7 @@ function newlyDenied(use: KeyUse, name: string, { before, after }: AccessTransit
     const remaining = kept.filter((one) => grants(one.right, right) && scopesOverlap(one.scope, used));
     const isLost = lost.some((one) => one.right === right && scopesOverlap(one.scope, used));
     if (!isLost || remaining.some(({ scope }) => scopeContains(scope, used))) return [];
-    return `${right} ${remaining.length > 0 ? 'some ' : ''}keys${used.key === '' ? '' : ` under ${used.key}`}`;
+    return { action: right, prefix: used.key, isPartial: remaining.length > 0 };
   });
 }
 
