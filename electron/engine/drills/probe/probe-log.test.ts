@@ -29,7 +29,7 @@ it('the call statistics report the longest write gap, including one that is stil
     seconds: [
       { second: 0, writes: 2, errors: 0, slowestMs: 5 },
       { second: 1, writes: 0, errors: 0, slowestMs: 40 },
-      { second: 2, writes: 0, errors: 1, slowestMs: null },
+      { second: 2, writes: 0, errors: 1, slowestMs: 1500 },
     ],
   });
 });

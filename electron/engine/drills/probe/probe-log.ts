@@ -83,8 +83,7 @@ export class ProbeCallStats {
       this.#answers += 1;
       this.#remember(false);
     }
-    const second = this.#second(returnedAt);
-    second.slowestMs = Math.max(second.slowestMs ?? 0, latencyMs);
+    this.#noteSlowest(returnedAt, latencyMs);
     if (isWrite) this.wrote(calledAt, returnedAt);
   }
 
@@ -100,6 +99,7 @@ export class ProbeCallStats {
 
   failed({ kind, message }: Pick<EtcdCallError, 'kind' | 'message'>, calledAt: number): void {
     const nowMs = this.#clock();
+    if (kind === 'timeout') this.#noteSlowest(nowMs, nowMs - calledAt);
     for (const waitedMs of this.#waitsWithin(nowMs - calledAt)) {
       // If abandoned calls were left out, the latency would look better the slower the cluster gets.
       if (kind === 'timeout') this.#took(waitedMs);
@@ -165,6 +165,12 @@ export class ProbeCallStats {
   #took(ms: number): void {
     const key = rounded(ms) ?? 0;
     this.#latencies.set(key, (this.#latencies.get(key) ?? 0) + 1);
+  }
+
+  /** Every call that counts for the percentiles counts here too, so that none of them exceeds the slowest call. */
+  #noteSlowest(endedAtMs: number, tookMs: number): void {
+    const second = this.#second(endedAtMs);
+    second.slowestMs = Math.max(second.slowestMs ?? 0, tookMs);
   }
 
   #remember(hasFailed: boolean): void {

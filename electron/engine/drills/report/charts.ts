@@ -50,7 +50,7 @@ export function drillChartsOf(run: Charted): DrillReportSvg[] {
     ...(run.faults.length > 0 ? [ofThroughput(faultLanes(run))] : []),
     ...probeCharts(run),
     ofThroughput(writesChart(run)),
-    barChart(run, 'Slowest response in each second, ms', 'slowestMs'),
+    barChart(run, 'Slowest request in each second, including timeouts, ms', 'slowestMs'),
     ...(run.figures.errors > 0 ? [ofThroughput(barChart(run, 'Failed requests per second', 'errors'))] : []),
   ];
 }
