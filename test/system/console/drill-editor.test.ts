@@ -21,7 +21,6 @@ describe.skipIf(!isBuilt || !hasChromium)('the drill editor', { timeout: 120_000
     const lines = () => editor.locator('.cm-line').allTextContents();
     const write = async (text: string) => {
       await editor.press('Control+a');
-      await editor.press('Delete');
       await page.keyboard.insertText(text);
     };
     await page.getByRole('button', { name: 'Do power cuts lose writes?' }).click();
@@ -29,6 +28,9 @@ describe.skipIf(!isBuilt || !hasChromium)('the drill editor', { timeout: 120_000
     expect(await editor.count()).toBe(0);
     await page.getByTestId('drill-new').click();
     await page.getByRole('heading', { name: 'draft 1' }).waitFor();
+    await editor.press('Control+a');
+    await page.keyboard.type('name: over');
+    await expect.poll(lines).toEqual(['name: over']);
     await write('name: mine\nsteps:\n  - ');
     await page.keyboard.press('Control+Space');
     await page.getByRole('listbox').waitFor();

@@ -46,10 +46,9 @@ export default function DrillEditor(props: {
       autocompletion({ override: [(context) => complete(context)], icons: false, maxRenderedOptions: 10 }),
       keymap.of([...defaultKeymap, ...historyKeymap]),
       editorStyle,
-
+      typeOverSelection,
       EditorView.lineWrapping,
-      // Use plain text: in rich text, Chromium adds a style attribute to text that replaces a selection, which violates the
-      // content security policy.
+      // Plain text, because Chromium keeps the look of edited rich text in style attributes, which the policy blocks.
       EditorView.contentAttributes.of({ 'aria-label': 'Drill file', tabindex: '0', contenteditable: 'plaintext-only' }),
       EditorView.updateListener.of(({ docChanged, state }) => docChanged && onChange(state.doc.toString())),
     ];
@@ -68,6 +67,15 @@ export default function DrillEditor(props: {
   }, [props.marks]);
   return <div ref={host} className="h-full" data-testid="drill-editor" />;
 }
+
+/** If Chromium replaces a selection itself, it writes a style attribute, which violates the content security policy. */
+const typeOverSelection = EditorView.domEventHandlers({
+  beforeinput({ inputType, data }, view) {
+    if (inputType !== 'insertText' || data === null || view.state.selection.main.empty) return false;
+    view.dispatch(view.state.replaceSelection(data), { userEvent: 'input.type', scrollIntoView: true });
+    return true;
+  },
+});
 
 const colour = (name: string) => `var(--color-${name})`;
 
