@@ -46,6 +46,15 @@ describe.skipIf(!runs)('the console in a window of 1280 by 800', { timeout: 90_0
     expect(await axeFindsInBothThemes(page)).toEqual([]);
   }
 
+  it.for(['nodes', 'faults'])('gives the matrix of the tab %s equal columns during a partition', async (tab) => {
+    const page = await open('partition', tab);
+    const headers = page.locator('table', { hasText: 'from↓' }).locator('thead th', { hasText: 'node-' });
+    await headers.first().waitFor(PATIENCE);
+    const widths = await Promise.all((await headers.all()).map(async (one) => (await one.boundingBox())!.width));
+    expect(widths).toHaveLength(5);
+    expect(Math.max(...widths) - Math.min(...widths)).toBeLessThan(2);
+  });
+
   it('shows every node, the leader and the next step during a partition, and each tooltip whole', async () => {
     const page = await open('partition', 'overview');
     await page.getByTestId('plot').first().waitFor(PATIENCE);

@@ -24,6 +24,7 @@ export function NodeMatrix({
     <th
       key={node.nodeId}
       scope={side === 'to' ? 'col' : 'row'}
+      style={side === 'to' ? { width: `${100 / nodes.length}%` } : undefined}
       className={cn('font-normal whitespace-nowrap', side === 'from' && 'w-0 pr-2 text-left')}
     >
       {renderHeader(
