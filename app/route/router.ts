@@ -1,5 +1,5 @@
 /** Reads and changes the address of the current screen. */
-import { useSyncExternalStore } from 'react';
+import { useReducer, useSyncExternalStore } from 'react';
 import { withQueryChanges, formatRouteAtTime, parseRoute, type Route } from './route.ts';
 
 /** Keeps the period. */
@@ -69,4 +69,15 @@ export function urlWithQuery(changes: Settings): string {
 /** Changes settings after "?" and adds an entry to the browser's history. */
 export function goToQuery(changes: Settings): void {
   location.hash = urlWithQuery(changes);
+}
+
+/** For a filter that survives a reload: the settings after "?", and a function that changes them without a history entry. */
+export function useQuerySettings(): [URLSearchParams, (changes: Settings) => void] {
+  // The address reports its change later. A field that waited for that would lose its caret.
+  const [, renderNow] = useReducer((count: number) => count + 1, 0);
+  const replace = (changes: Settings) => {
+    location.replace(urlWithQuery(changes));
+    renderNow();
+  };
+  return [new URLSearchParams(useRouteQuery()), replace];
 }

@@ -1,5 +1,5 @@
 /** Turns the filter of the Audit screen into a query. */
-import type { AuditEntry, AuditQuery } from '../../../electron/contract/state/audit.ts';
+import { type AuditEntry, auditEntrySchema, type AuditQuery } from '../../../electron/contract/state/audit.ts';
 import { parseTypedPeriodEnd, parseTypedTime } from '../../words/format.ts';
 
 export interface AuditFilterValues {
@@ -11,6 +11,24 @@ export interface AuditFilterValues {
   readonly who: string;
   readonly from: string;
   readonly to: string;
+}
+
+/** The times are not called "from" and "to" in the address, where those are the period of the charts. */
+export function auditFilterIn(settings: URLSearchParams): AuditFilterValues {
+  const text = (name: string) => settings.get(name) ?? '';
+  const result = auditEntrySchema.shape.result.safeParse(settings.get('result')).data ?? null;
+  return {
+    search: text('search'),
+    cluster: settings.get('cluster'),
+    result,
+    who: text('who'),
+    from: text('since'),
+    to: text('until'),
+  };
+}
+
+export function settingsOfAuditFilter({ from: since, to: until, ...others }: AuditFilterValues) {
+  return Object.fromEntries(Object.entries({ ...others, since, until }).map(([name, value]) => [name, value || null]));
 }
 
 export type AuditFilterQuery = Omit<AuditQuery, 'limit'>;

@@ -6,6 +6,7 @@ import { auditCsv, auditJson } from '../../dialogs/audit/audit-files.ts';
 import { AuditTable } from '../../dialogs/audit/audit-table.tsx';
 import { fleetStore } from '../../live/fleet.ts';
 import { useOperations } from '../../live/operations.ts';
+import { useQuerySettings } from '../../route/router.ts';
 import { engineCalls, refetchOnChange } from '../../state/calls.ts';
 import { engineNow } from '../../state/clock.ts';
 import { useStore } from '../../state/store.ts';
@@ -16,7 +17,13 @@ import { FilterField } from '../../ui/filter-field.tsx';
 import { Menu, MenuItem } from '../../ui/menu.tsx';
 import { saveFile } from '../../ui/save-file.ts';
 import { SegmentedControl } from '../../ui/segmented.tsx';
-import { type AuditFilterQuery, type AuditFilterValues, parseAuditFilter } from './audit-filter.ts';
+import {
+  type AuditFilterQuery,
+  type AuditFilterValues,
+  auditFilterIn,
+  parseAuditFilter,
+  settingsOfAuditFilter,
+} from './audit-filter.ts';
 
 const PAGE = 100;
 /** The engine sends no notification for the operations of other consoles. */
@@ -32,8 +39,13 @@ const results = [
 
 export function AuditScreen() {
   // A time such as "-1h" counts from when the filter was changed, so that the query stays the same between renders.
-  const [{ wanted, atUnixMs }, setFilter] = useState({ wanted: emptyAuditFilter, atUnixMs: 0 });
-  const setWanted = (next: AuditFilterValues) => setFilter({ wanted: next, atUnixMs: engineNow() });
+  const [atUnixMs, setChangedAt] = useState(engineNow);
+  const [settings, replaceSettings] = useQuerySettings();
+  const wanted = auditFilterIn(settings);
+  const setWanted = (next: AuditFilterValues) => {
+    replaceSettings(settingsOfAuditFilter(next));
+    setChangedAt(engineNow());
+  };
   const { query, problem } = parseAuditFilter(wanted, atUnixMs);
   const [limit, setLimit] = useState(PAGE);
   const occasion = useOperations().map(({ operationId, endedAtUnixMs }) => `${operationId} ${endedAtUnixMs}`);

@@ -40,7 +40,7 @@ function Views({ cluster }: { cluster: ClusterView }) {
           label="Show"
           value={view}
           options={dataTabViews}
-          onChange={(next) => goToQuery({ view: next === 'keys' ? null : next, lease: null, lock: null })}
+          onChange={(next) => goToQuery({ view: next === 'keys' ? null : next, lease: null, lock: null, filter: null })}
         />
         <ReadSourceSelect {...source} className="ml-auto" />
         <Button needsEngine size="sm" data-testid="keys-export" onClick={() => setOpen('export')}>

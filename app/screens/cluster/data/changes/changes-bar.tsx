@@ -3,7 +3,7 @@ import { Undo2 } from 'lucide-react';
 import { useState } from 'react';
 import type { KeyChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import { throughLastSecond } from '../../../../../electron/contract/keys/change-list.ts';
-import { urlWithQuery, goToQuery } from '../../../../route/router.ts';
+import { useQuerySettings, goToQuery } from '../../../../route/router.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { CheckboxField } from '../../../../ui/check-field.tsx';
 import { TextField } from '../../../../ui/field.tsx';
@@ -19,8 +19,8 @@ export function KeyChangesToolbar({
   mayUndo: boolean;
   onUndo: () => void;
 }) {
-  const [prefix, by] = [useTyped('prefix', filter.prefix), useTyped('by', filter.by)];
-  const match = useTyped('match', filter.match?.join(' ') ?? '');
+  const [prefix, by] = [useTyped('prefix'), useTyped('by')];
+  const match = useTyped('match');
   return (
     <div className="flex flex-wrap items-start gap-x-3 gap-y-2">
       <div className="flex grow basis-160 items-start gap-3">
@@ -68,16 +68,12 @@ export function KeyChangesToolbar({
   );
 }
 
-/** A field whose text is stored in the URL. The URL lags behind, so the field keeps its own text while focused. */
-function useTyped(name: string, value: string) {
-  const [typed, setTyped] = useState<string | null>(null);
+/** A field whose text is stored in the URL. */
+function useTyped(name: string) {
+  const [settings, replaceSettings] = useQuerySettings();
   return {
-    value: typed ?? value,
-    onBlur: () => setTyped(null),
-    onChange: ({ target }: { target: { value: string } }) => {
-      setTyped(target.value);
-      location.replace(urlWithQuery({ [name]: target.value || null }));
-    },
+    value: settings.get(name) ?? '',
+    onChange: ({ target }: { target: { value: string } }) => replaceSettings({ [name]: target.value || null }),
   };
 }
 

@@ -2,7 +2,7 @@
 import { keepPreviousData, type QueryKey, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useCallback, useEffect, useEffectEvent, useState } from 'react';
 import { type LeasePageRequest, MAX_LEASE_ROWS } from '../../../../../electron/contract/keys/leases.ts';
-import { urlWithQuery, useRouteQuery } from '../../../../route/router.ts';
+import { urlWithQuery, useQuerySettings, useRouteQuery } from '../../../../route/router.ts';
 import { debouncedQuery } from '../../../../state/calls.ts';
 import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { FilterField } from '../../../../ui/filter-field.tsx';
@@ -38,7 +38,8 @@ export function PagedList<Row>(props: {
   onSelect: (id: string) => void;
 }) {
   const { source, words, idOf } = props;
-  const [typed, setTyped] = useState('');
+  const [settings, replaceSettings] = useQuerySettings();
+  const typed = settings.get('filter') ?? '';
   const [offset, setOffset] = useState(0);
   /** A row that the keyboard went to before it was read. */
   const [wanted, setWanted] = useState<number | null>(null);
@@ -80,7 +81,7 @@ export function PagedList<Row>(props: {
           label={words.filter}
           aria-invalid={problem !== null}
           value={typed}
-          onChange={(event) => setTyped(event.target.value)}
+          onChange={(event) => replaceSettings({ filter: event.target.value || null })}
         />
         {problem !== null && <p className="mt-1 text-xs text-bad">{problem}</p>}
       </div>
