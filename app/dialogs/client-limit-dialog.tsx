@@ -71,6 +71,7 @@ export function ClientLimitDialog({
       title="Limit a client"
       verb="Limit the client"
       testId="limit-run"
+      terms={{ runsOnEnter: true }}
       request={form.order}
       preview={{
         follows: 'typing',

@@ -42,7 +42,7 @@ function PlainChangeDialog(props: { change: ChangeRequest; verb: string | undefi
       title="Preview of the change"
       verb={verb ?? 'Run'}
       testId="preview-run"
-      retry="Try again…"
+      result={{ retry: 'Try again…' }}
       request={change}
       preview={{ terms: ({ title }) => ({ title }) }}
     />
@@ -58,7 +58,7 @@ function ActionDialog({ action, onClose }: { action: Action; onClose: () => void
       title="Preview of the action"
       verb="Run"
       testId="preview-run"
-      closesOnSuccess={['failover', 'heal', 'healAll'].includes(action.kind) || 'ttlMs' in action}
+      result={{ closesOnSuccess: ['failover', 'heal', 'healAll'].includes(action.kind) || 'ttlMs' in action }}
       request={action}
       preview={{
         // Do not refresh this preview: the consent would then cover a limit that another operator has set meanwhile.

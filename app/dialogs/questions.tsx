@@ -28,7 +28,7 @@ export interface Answers {
 
 const isSame = (a: Checkbox, b: Checkbox) => a.label === b.label && a.text === b.text;
 
-export const isTicked = (box: Checkbox, { ticked }: Answers) => ticked.some((one) => isSame(one, box));
+export const isTicked = (box: Checkbox, { ticked }: Pick<Answers, 'ticked'>) => ticked.some((one) => isSame(one, box));
 
 export function areAnswered({ accept = [], confirm }: Questions, answers: Answers): boolean {
   const areTicked = accept.every((box) => !box || box.isOptional || isTicked(box, answers));
@@ -37,10 +37,12 @@ export function areAnswered({ accept = [], confirm }: Questions, answers: Answer
 
 /** The answers count only for the `subject` and the texts for which they were given. */
 export function useAnswers({ accept = [], confirm }: Questions, subject: string) {
-  const blank = { subject, confirmName: '', ticked: [] as Checkbox[] };
+  const blank = { subject, typed: '', ticked: [] as Checkbox[] };
   const [answers, setAnswers] = useState(blank);
   if (answers.subject !== subject) setAnswers(blank);
-  const { confirmName, ticked } = answers;
+  const { typed, ticked } = answers;
+  // The name of a key may itself begin or end with a space.
+  const confirmName = confirm && typed === confirm.name ? typed : typed.trim();
   const boxes = accept.filter((box) => box !== false);
   const tick = (box: Checkbox, isOn: boolean) =>
     setAnswers({ ...answers, ticked: isOn ? [...ticked, box] : ticked.filter((one) => !isSame(one, box)) });
@@ -63,9 +65,13 @@ export function useAnswers({ accept = [], confirm }: Questions, subject: string)
         <TextField
           label={`Type ${confirm.called ?? confirm.name} to confirm${confirm.that ? ` that ${confirm.that}` : ''}`}
           className="max-w-md"
-          problem={confirm.name.startsWith(confirmName) ? null : 'The text you typed does not match.'}
-          value={confirmName}
-          onChange={(event) => setAnswers({ ...answers, confirmName: event.target.value })}
+          problem={
+            [typed, confirmName].some((text) => confirm.name.startsWith(text))
+              ? null
+              : 'The text you typed does not match.'
+          }
+          value={typed}
+          onChange={(event) => setAnswers({ ...answers, typed: event.target.value })}
         />
       )}
     </div>

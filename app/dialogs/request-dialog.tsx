@@ -12,7 +12,8 @@ import {
 import type { ChangePreview } from '../../electron/contract/changes/preview.ts';
 import { roleForRisks } from '../../electron/contract/changes/risks.ts';
 import { engine } from '../state/calls.ts';
-import { ChangeDialog, type ChangeDialogProps, type ChangePreviewConfig } from './change-dialog.tsx';
+import { ChangeDialog } from './change-dialog.tsx';
+import type { ChangeDialogProps, ChangePreviewConfig } from './change/options.ts';
 import { PreviewView } from './preview-view.tsx';
 import { acceptedRisks, buttonFor, questionsAbout, withoutAskedWarnings, withoutForbiddenOptions } from './risks.ts';
 
@@ -25,7 +26,7 @@ export type PreviewOptions<Preview> = Partial<Omit<ChangePreviewConfig<never, Pr
 export type SendRequest = <Request extends ChangeRequest>(request: Request) => Promise<ResultOf<Request['kind']>>;
 
 interface Props<Request extends ChangeRequest, Result>
-  extends Omit<ChangeDialogProps<Request, Shown<Request>, Result>, 'order' | 'preview' | 'run' | 'accept' | 'confirm'> {
+  extends Omit<ChangeDialogProps<Request, Shown<Request>, Result>, 'order' | 'preview' | 'run'> {
   /** null: a field of the form is missing or wrong. */
   readonly request: Request | null;
   /** false: `run` will not send the request, so there is nothing to preview. */
@@ -40,10 +41,9 @@ export function RequestDialog<Request extends ChangeRequest, Result = ResultOf<R
   const { request, preview = {}, run, ...dialog } = props;
   return (
     <ChangeDialog<Request, Result, Shown<Request>>
-      asksWhy
       {...dialog}
+      terms={{ asksWhy: true, ...dialog.terms, needs: request ?? undefined }}
       order={request}
-      needs={request ?? undefined}
       {...(preview && { preview: previewConfigOf<Request>(preview, dialog.verb) })}
       run={(previewed, { shown, why, ...answers }) => {
         const accepted = preview ? { risks: acceptedRisks(shown.risks ?? [], answers), consent: shown.consent } : {};

@@ -11,6 +11,7 @@ export type ClusterDialogKind =
   | 'backupSchedule'
   | 'backupDestination'
   | 'recordChanges'
+  | 'clientCertificates'
   | 'proxy'
   | 'apply'
   | 'file'
@@ -216,6 +217,12 @@ export const navDestinations: readonly NavDestination[] = [
     dialog: 'rotate',
     words: 'rotate tls certs renew expired',
     remedies: ['rotateCertificates', 'replaceAuthority', 'replaceLostAuthority', 'useCa', 'useOwnCa', 'replaceRoot'],
+  },
+  {
+    label: 'Admit clients with only a password',
+    tab: 'access',
+    dialog: 'clientCertificates',
+    words: 'login without certificate optional',
   },
   { label: 'Continue the CA replacement', tab: 'access', dialog: 'rotate', remedies: ['continueAuthority'] },
   { label: 'Finish the CA replacement', tab: 'access', dialog: 'rotate', remedies: ['finishAuthority'] },

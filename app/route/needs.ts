@@ -24,6 +24,7 @@ export const dialogNeeds: Record<NonNullable<NavDestination['dialog']>, Need> = 
   timeouts: 'clusters.configure',
   settings: 'clusters.configure',
   recordChanges: 'clusters.configure',
+  clientCertificates: 'clusters.configure',
   backupSchedule: 'backupSettings',
   backupDestination: 'backupSettings',
   backupRetention: 'backupSettings',

@@ -88,20 +88,21 @@ function PromptDialog(props: { prompt: OperatorPrompt; alike: readonly OperatorP
   return (
     <ChangeDialog
       onClose={props.onDecline}
-      closeLabel="Not now"
+      terms={{ closeLabel: 'Not now', runsOnEnter: true }}
       size="sm"
       title={titleOf(prompt)}
       description={<span className="font-mono text-xs">{prompt.about}</span>}
       verb="Answer"
       testId="prompt-answer"
-      runsOnEnter
       order={answers.includes('') ? null : [prompt, ...(forAll ? alike : [])]}
       run={async (asking) => {
         for (const { promptId } of asking)
           await engineCalls.prompts.answer.call({ promptId, answers: [...answers], keep });
       }}
-      // The engine withdraws the question, which closes the dialog.
-      onDone={() => undefined}
+      result={{
+        // The engine withdraws the question, which closes the dialog.
+        onDone: () => undefined,
+      }}
     >
       <div className="grid gap-3" data-testid="prompt">
         {prompt.title !== '' && <p className="whitespace-pre-wrap text-dim">{prompt.title}</p>}

@@ -47,8 +47,10 @@ export function AdoptClusterDialog(props: {
         terms: ({ standing }) => ({ obstacle: standing === 'same' && NOTHING_TO_CHANGE }),
       }}
       run={(order, { shown }) => engineCalls.clusters.adopt.call({ ...order, digest: shown.digest })}
-      renderResult={(adopted, { newHosts }) => <Adopted adopted={adopted} added={newHosts.map(({ name }) => name)} />}
-      resultButtons={({ clusterId }) => [openClusterButton(clusterId, props.onClose)]}
+      result={{
+        render: (adopted, { newHosts }) => <Adopted adopted={adopted} added={newHosts.map(({ name }) => name)} />,
+        buttons: ({ clusterId }) => [openClusterButton(clusterId, props.onClose)],
+      }}
     >
       <AdoptForm form={form} isFixed={props.about !== null} />
     </ChangeDialog>

@@ -58,7 +58,6 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
       title={cluster === null ? 'Open a cluster file' : `Cluster file for ${cluster.name}`}
       description="The file describes hosts, addresses, labels and settings, and contains no secrets. “Show the plan” lists the changes that would make the cluster match the file."
       verb="Apply this plan"
-      retry={PLAN_REMAINING_LABEL}
       formButton={{
         label: 'Save as a file',
         disabled: isEmpty,
@@ -69,14 +68,17 @@ export function ClusterFileDialog({ cluster, onClose }: { cluster: ClusterView |
       run={async (send, request, { newHosts, hash }) =>
         newHosts.length > 0 ? engineCalls.clusterFiles.addHosts.call(request) : send({ ...request, plan: hash ?? '' })
       }
-      isDone={(done) => !('waiting' in done) || done.waiting.length > 0}
-      renderResult={(done) => {
-        const host = 'waiting' in done && hosts.find(({ hostId }) => hostId === done.waiting[0]?.hostId);
-        return host && <AddedHostStatus host={host} />;
+      result={{
+        retry: PLAN_REMAINING_LABEL,
+        isDone: (done) => !('waiting' in done) || done.waiting.length > 0,
+        render: (done) => {
+          const host = 'waiting' in done && hosts.find(({ hostId }) => hostId === done.waiting[0]?.hostId);
+          return host && <AddedHostStatus host={host} />;
+        },
+        buttons: (done, { repeat }) => [
+          'waiting' in done && { label: 'Continue', variant: 'primary', onClick: repeat },
+        ],
       }}
-      resultButtons={(done, { repeat }) => [
-        'waiting' in done && { label: 'Continue', variant: 'primary', onClick: repeat },
-      ]}
     >
       <FailureNote failure={written.error} />
       <TextField

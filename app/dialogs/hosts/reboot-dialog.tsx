@@ -30,6 +30,7 @@ export function HostRebootDialog(props: { hosts: readonly HostView[]; onClose: (
       verb={`Reboot ${hosts.length === 1 ? names : pluralizeWithCommas(hosts.length, 'host')}`}
       variant="danger"
       size={children ? 'lg' : 'md'}
+      terms={{ obstacle: !mayReboot && (hosts.length === 0 ? 'Select a host.' : 'A trial host cannot be rebooted.') }}
       request={mayReboot ? form.order && { kind: 'hostReboot', hostIds, ...form.order } : null}
       preview={formPreview}
     >

@@ -32,6 +32,7 @@ export function MembersChangeDialog(props: {
       title={`${title} ${cluster.name}`}
       verb={run}
       testId="members-run"
+      terms={{ obstacle: form.lacksHost && 'Add a host first.' }}
       request={form.order && { kind: 'membersChange', change: form.order }}
       preview={{
         button: { label: 'Show the consequences', testId: 'members-show' },

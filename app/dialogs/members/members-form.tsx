@@ -18,10 +18,7 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
   const nameOf = (hostId: string) => hosts.find((host) => host.hostId === hostId)?.name ?? hostId;
   const replaced = kind === 'replace' ? cluster.nodes.find((node) => node.nodeId === fields.nodeId) : undefined;
   const isOwn = (host: HostView) => host.hostId === replaced?.hostId;
-  // Hosts with a non-voting node count as free, so that an interrupted change can continue on that node's host.
-  const free = hosts.filter(
-    (host) => isOwn(host) || cluster.nodes.every((node) => node.hostId !== host.hostId || node.standing !== 'voter'),
-  );
+  const free = hosts.filter((host) => isOwn(host) || !hasVoter(cluster.nodes, host.hostId));
   const oldFolder = kind === 'replace' && replaced?.hostId === fields.hostId ? replaced.dataFolder : undefined;
   return (
     <div className="grid gap-3">
@@ -79,6 +76,11 @@ export function MembersFormView({ form, cluster }: { form: MembersForm; cluster:
   );
 }
 
+/** A host with a non-voting node counts as free, so that an interrupted change can continue there. */
+function hasVoter(nodes: ClusterView['nodes'], hostId: string): boolean {
+  return nodes.some((node) => node.hostId === hostId && node.standing === 'voter');
+}
+
 function optionOf({ hostId, name, address, reachability }: HostView, more: string): { value: string; label: string } {
   return {
     value: hostId,
@@ -93,7 +95,7 @@ function FolderField({ form, kept }: { form: MembersForm; kept?: string | undefi
       <TextField
         label={form.kind === 'move' ? 'New data directory' : 'Data directory'}
         placeholder={kept ?? 'default'}
-        hint="An absolute path. The directory must exist."
+        hint={form.kind === 'move' ? 'An absolute path.' : 'An absolute path. The directory must exist.'}
         {...form.field('folder')}
       />
       <CheckboxField label="Allow a data directory in memory or on the network" {...form.check('allowUnsafeDisk')} />
@@ -126,7 +128,8 @@ export function useMembersForm(kind: MembersChangeKind, { clusterId, nodes }: Cl
     reject('clientPort', portFieldProblem(values.clientPort));
     return changeOf(kind, clusterId, values);
   });
-  return { ...form, kind };
+  const lacksHost = useHosts().every(({ hostId }) => hasVoter(nodes, hostId)) && kind === 'add';
+  return { ...form, kind, lacksHost };
 }
 
 /** Whether the change concerns an existing node. */

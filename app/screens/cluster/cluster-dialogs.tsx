@@ -14,6 +14,7 @@ import { RollingRestartDialog } from './settings/restart-dialog.tsx';
 import {
   ApplySettingsDialog,
   ChangeRecordingDialog,
+  ClientCertificatesDialog,
   ClusterSettingsDialog,
   ElectionTimingDialog,
 } from './settings/settings-dialog.tsx';
@@ -26,6 +27,7 @@ const dialogs = {
   backupRetention: BackupScheduleDialog,
   backupDestination: BackupDestinationDialog,
   recordChanges: ChangeRecordingDialog,
+  clientCertificates: ClientCertificatesDialog,
   proxy: ProxySettingsDialog,
   apply: ApplySettingsDialog,
   file: ClusterFileDialog,

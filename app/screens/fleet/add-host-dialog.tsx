@@ -59,11 +59,10 @@ export function AddHostDialog(props: {
   return (
     <ChangeDialog
       onClose={isEditing ? () => cancel.mutate() : props.onClose}
-      closeLabel={isEditing ? 'Cancel' : isAdded ? 'Done' : 'Finish later'}
+      terms={{ closeLabel: isEditing ? 'Cancel' : isAdded ? 'Done' : 'Finish later', runsOnEnter: true }}
       title="Add a host"
       description="Synod only logs in and reads system information. Nothing is changed on the host."
       verb="Connect"
-      runsOnEnter
       formButton={
         tried === null
           ? { label: 'Import hosts…', variant: 'ghost', onClick: props.onImport }
@@ -71,24 +70,26 @@ export function AddHostDialog(props: {
       }
       order={form.order}
       run={add}
-      progress={<BusyIndicator>Connecting…</BusyIndicator>}
-      isDone={(added) => !needsCorrection(added)}
-      renderResult={(added) => <AddedHostStatus host={host ?? added} />}
-      resultButtons={(_, { startOver }) => {
-        const edit = () => {
-          if (isAdded) another();
-          setEditing(true);
-          startOver();
-        };
-        if (!isAdded) return [{ label: 'Change the login', isAside: true, onClick: edit }];
-        return [
-          { label: 'Add another host', variant: isEnough ? 'plain' : 'primary', onClick: edit },
-          {
-            label: `Check ${pluralizeWithCommas(free.length, 'host')}`,
-            variant: isEnough ? 'primary' : 'plain',
-            onClick: () => props.onCheck(free),
-          },
-        ];
+      running={{ progress: <BusyIndicator>Connecting…</BusyIndicator> }}
+      result={{
+        isDone: (added) => !needsCorrection(added),
+        render: (added) => <AddedHostStatus host={host ?? added} />,
+        buttons: (_, { startOver }) => {
+          const edit = () => {
+            if (isAdded) another();
+            setEditing(true);
+            startOver();
+          };
+          if (!isAdded) return [{ label: 'Change the login', isAside: true, onClick: edit }];
+          return [
+            { label: 'Add another host', variant: isEnough ? 'plain' : 'primary', onClick: edit },
+            {
+              label: `Check ${pluralizeWithCommas(free.length, 'host')}`,
+              variant: isEnough ? 'primary' : 'plain',
+              onClick: () => props.onCheck(free),
+            },
+          ];
+        },
       }}
     >
       {/* The field already shows a key error. Repeat it only if there is a remedy besides choosing another file. */}

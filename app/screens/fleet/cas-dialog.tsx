@@ -49,7 +49,7 @@ export function CaListDialog({ onClose }: { onClose: () => void }) {
         description="Clusters that use this CA keep working, because each has its own copy of the CA."
         verb="Remove"
         variant="danger"
-        confirm={{ name: removed, that: 'its key will be deleted' }}
+        terms={{ confirm: { name: removed, that: 'its key will be deleted' } }}
         order={{ name: removed }}
         run={(order) => engineCalls.cas.remove.call(order).then(() => refreshQueries(engineCalls.cas.list))}
       />
@@ -60,11 +60,10 @@ export function CaListDialog({ onClose }: { onClose: () => void }) {
       title="Company CAs"
       description="Add an intermediate CA from your company to sign the certificates that nodes present to clients. Clients then need to trust only the company's root CA. Select the intermediate CA when you create a cluster or replace its certificates."
       verb={way === 'import' ? 'Import' : 'Save the request'}
-      closeLabel="Close"
-      obstacle={way === 'import' && files.length === 0 && 'Choose the files of the CA.'}
+      terms={{ closeLabel: 'Close', obstacle: way === 'import' && files.length === 0 && 'Choose the files of the CA.' }}
       order={form.order}
       run={add}
-      isDone={() => false}
+      result={{ isDone: () => false }}
     >
       <FailureNote failure={error} />
       {data?.length === 0 && <p className="text-dim">No intermediate CA has been added yet.</p>}

@@ -162,10 +162,10 @@ function StopLabDialog({ onClose }: { onClose: () => void }) {
       description="The trial hosts on this computer, their nodes and all their data are deleted. Your own hosts are not changed."
       verb="Delete the trial"
       variant="dangerSolid"
-      confirm={{ name: 'trial' }}
+      terms={{ confirm: { name: 'trial' } }}
       order={{ confirm: 'lab' } as const}
       run={(order) => engineCalls.lab.down.call(order)}
-      onDone={onClose}
+      result={{ onDone: onClose }}
     />
   );
 }

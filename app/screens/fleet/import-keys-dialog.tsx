@@ -26,18 +26,20 @@ export function ImportCaKeyDialog({ onClose }: { onClose: () => void }) {
       title="Import keys"
       description="Imports a cluster's CA key that another console exported. To manage the cluster here, also choose “Adopt a cluster from its hosts” in the Fleet page's menu, before or after the import."
       verb="Import"
-      runsOnEnter
+      terms={{ runsOnEnter: true }}
       order={form.order}
       run={(order) => {
         form.set({ passphrase: '' });
         return engineCalls.clusters.importKeys.call(order);
       }}
-      renderResult={(imported) => (
-        <div className="grid gap-2" data-testid="imported">
-          <p>This console now has the CA key of {imported.name}. The CA fingerprint is:</p>
-          <p className="rounded-md bg-bg px-3 py-2 font-mono text-xs break-all">{imported.authority}</p>
-        </div>
-      )}
+      result={{
+        render: (imported) => (
+          <div className="grid gap-2" data-testid="imported">
+            <p>This console now has the CA key of {imported.name}. The CA fingerprint is:</p>
+            <p className="rounded-md bg-bg px-3 py-2 font-mono text-xs break-all">{imported.authority}</p>
+          </div>
+        ),
+      }}
     >
       <TextField
         label="File"

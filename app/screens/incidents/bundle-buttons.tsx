@@ -55,16 +55,18 @@ export function ExportBundleButton({ period, name }: { period: ClusterPeriod; na
             saveFile(`${name}-${time}.incident`, bytes, 'application/octet-stream');
             return missing;
           }}
-          progress={<BusyIndicator>Collecting from the hosts…</BusyIndicator>}
-          renderResult={(missing) => (
-            <>
-              <output>
-                The bundle was created.{' '}
-                {missing.length === 0 ? 'Nothing is missing.' : 'The following data is missing:'}
-              </output>
-              <MissingBundleData texts={missing} />
-            </>
-          )}
+          running={{ progress: <BusyIndicator>Collecting from the hosts…</BusyIndicator> }}
+          result={{
+            render: (missing) => (
+              <>
+                <output>
+                  The bundle was created.{' '}
+                  {missing.length === 0 ? 'Nothing is missing.' : 'The following data is missing:'}
+                </output>
+                <MissingBundleData texts={missing} />
+              </>
+            ),
+          }}
         >
           <p className="text-dim">
             The bundle contains metrics, flight records (each node's own event history), logs, operators' actions and

@@ -38,11 +38,10 @@ export function AddPersonDialog({ person, onClose }: { person: PersonView | unde
       onClose={onClose}
       title="Add a person"
       verb="Add"
-      asksWhy
-      runsOnEnter
+      terms={{ asksWhy: true, runsOnEnter: true }}
       order={form.order}
       run={(order, { why }) => engineCalls.people.add.call({ ...order, why }).finally(relist)}
-      renderResult={(link) => <PersonalLinkView link={link} />}
+      result={{ render: (link) => <PersonalLinkView link={link} /> }}
     >
       <TextField label="Name" hint="For single sign-on, enter the e-mail address." {...form.field('name')} />
       <SelectField label="Role" hint={roleMeanings[form.values.role]} options={roleOptions} {...form.field('role')} />
@@ -57,10 +56,10 @@ export function NewLinkDialog({ person: { name }, onClose }: PersonDialogProps) 
       title={`New link for ${name}`}
       description="The link signs in one more browser. Other links and browsers keep working."
       verb="Make the link"
-      asksWhy
+      terms={{ asksWhy: true }}
       order={{ name }}
       run={(order, { why }) => engineCalls.people.link.call({ ...order, why }).finally(relist)}
-      renderResult={(link) => <PersonalLinkView link={link} />}
+      result={{ render: (link) => <PersonalLinkView link={link} /> }}
     />
   );
 }
@@ -74,8 +73,7 @@ export function SetRoleDialog({ person, onClose }: PersonDialogProps) {
       title={`Set the role of ${person.name}`}
       description="The role also changes in open browsers."
       verb="Set the role"
-      asksWhy
-      obstacle={role === person.role && NOTHING_TO_CHANGE}
+      terms={{ asksWhy: true, obstacle: role === person.role && NOTHING_TO_CHANGE }}
       order={{ name: person.name, role }}
       run={(order, { why }) => engineCalls.people.setRole.call({ ...order, why }).finally(relist)}
     >
@@ -93,7 +91,7 @@ export function RemovePersonDialog({ person, onClose }: PersonDialogProps) {
       description="Their sessions, links and terminals end, and no group admits this name again. Operations that they began continue."
       verb="Remove"
       variant="dangerSolid"
-      asksWhy
+      terms={{ asksWhy: true }}
       order={{ name: person.name }}
       run={(order, { why }) => engineCalls.people.remove.call({ ...order, why }).finally(relist)}
     >

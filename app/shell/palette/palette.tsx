@@ -25,7 +25,7 @@ export function CommandPalette({ onClose }: { onClose: () => void }) {
     [groups, query, recent],
   );
   return (
-    <Dialog.Root open onOpenChange={(open) => !open && onClose()}>
+    <Dialog.Root open onOpenChange={(open) => !open && onClose()} disablePointerDismissal={query !== ''}>
       <Dialog.Portal>
         <Dialog.Backdrop className="fixed inset-0 z-40 bg-shade" />
         <Dialog.Popup

@@ -86,6 +86,57 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     await here.closeDialog();
   });
 
+  it('keeps the form of a new cluster after a click beside it, and shows the plan after a double click', async () => {
+    await open('fleet');
+    await here.button('Create cluster').first().dblclick();
+    await field('Name').fill('billing');
+    await here.dialog.getByRole('checkbox').first().check();
+    await here.page.mouse.click(5, 5);
+    await here.at('plan-cluster').dblclick({ delay: 50 });
+    await here.shown(here.dialog, /^Create billing/);
+    await button('Back').click();
+    expect(await field('Name').inputValue()).toBe('billing');
+    await field('Name').press('Enter');
+    await here.shown(here.dialog, /^Create billing/);
+    await here.closeDialog();
+  });
+
+  it('ignores the second click of a double click on a button that the first one did not press', async () => {
+    await here.button('Create cluster').first().click();
+    await field('Name').fill('billing');
+    await button('Cancel').dispatchEvent('click', { detail: 2 });
+    expect(await field('Name').inputValue()).toBe('billing');
+    await here.closeDialog();
+  });
+
+  it('says that a host with a node cannot be removed because of that node', async () => {
+    await open(`host/${(await client.fleet.get()).clusters[0]?.nodes[0]?.hostId}/setup`);
+    await here.at('host-remove').click();
+    expect(await here.at('host-remove-run').getAttribute('title')).toBe('db1 still has a node.');
+    await here.closeDialog();
+  });
+
+  it('adds a role on an Enter that comes before the preview', async () => {
+    await open(`cluster/${clusterId}/access`);
+    await here.at('role-add').click();
+    await field('Name').fill('readers');
+    await field('Name').press('Enter');
+    await here.shown(here.at('roles'), /readers/);
+    await here.dialog.waitFor({ state: 'hidden' });
+  });
+
+  it('deletes a key whose typed name is followed by a space and Enter', async () => {
+    await client.keys.put({ clusterId, key: 'old', value: btoa('1'), seenRevision: 0, why: null });
+    await open(`cluster/${clusterId}/data/old`);
+    await here.page.getByRole('button', { name: /^Delete/ }).click();
+    await field('Type the key to confirm').fill('old ');
+    await field('Type the key to confirm').press('Enter');
+    await expect
+      .poll(() => client.audit.list({ limit: 1 }))
+      .toMatchObject([{ kind: 'keyDelete', result: 'succeeded' }]);
+    await here.dialog.waitFor({ state: 'hidden' });
+  });
+
   it('refuses to erase existing values by importing a file that has only key names', async () => {
     await client.keys.put({ clusterId, key: 'a', value: btoa('precious'), seenRevision: 0, why: null });
     await open(`cluster/${clusterId}/data`);
@@ -154,10 +205,30 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     expect(notes).toMatchObject([{ text: 'paged' }]);
   });
 
-  it("offers a destroyed cluster in the audit's filter", async () => {
+  it('offers clients with only a password under Access, once authentication is on', async () => {
+    await open(`cluster/${clusterId}/access`);
+    expect(await here.button('Admit…').getAttribute('title')).toBe('Turn authentication on first.');
+    await here.at('auth-switch').click();
+    await here.at('key-change').click();
+    await here.button('Admit…').click();
+    await button('Save').click();
+    await here.shown(here.dialog, /Saved, but not applied: client certificates optional/);
+    await here.closeDialog();
+    await here.shown(here.at('password-only'), /are refused. A change is saved, but not applied/);
+  });
+
+  it("offers a destroyed cluster in the audit's filter, and keeps the filter over a reload", async () => {
+    // The screen of a destroyed cluster would lead to the fleet.
+    await open('fleet');
     await succeeded(client, (await acceptAndRun(client, { kind: 'clusterDestroy', clusterId })).operationId);
     await open('audit');
     await field('Cluster').selectOption('orders');
+    await field('Search names, commands…').pressSequentially('destroy ord');
+    await field('From time').fill('-1h');
+    await here.page.reload();
     await here.shown(here.at('audit-table'), /Destroy/);
+    expect(await here.at('audit-table').innerText()).not.toContain('readers');
+    const filter = ['Cluster', 'Search names, commands…', 'From time'].map((label) => field(label).inputValue());
+    expect(await Promise.all(filter)).toEqual(['orders', 'destroy ord', '-1h']);
   });
 });

@@ -123,6 +123,24 @@ describe.skipIf(!runs)('host prompts and changes of members in the console', { t
     await here.shown(here.at('members-card'), /4 voters, quorum 3/);
   });
 
+  it('shows every field of a replacement without scrolling in a window of 1280 by 800', async () => {
+    const { page } = here;
+    const size = page.viewportSize()!;
+    await page.setViewportSize({ width: 1280, height: 800 });
+    onTestFinished(() => page.setViewportSize(size));
+    await here.at('actions-node-1').click();
+    await page.getByRole('menuitem', { name: /^Replace/ }).click();
+    await page.getByLabel('Host for the new node').selectOption({ index: 1 });
+    await here.at('members-show').click();
+    await here.at('members-preview').waitFor();
+    const uncovered = await page.evaluate(`[...document.querySelectorAll('[role=dialog] input')].map((field) => {
+      const { left, bottom } = field.getBoundingClientRect();
+      return document.elementFromPoint(left + 8, bottom - 2) === field;
+    })`);
+    expect(uncovered).toEqual([true, true]);
+    await here.closeDialog();
+  });
+
   it('moves the data of a node to another folder of its host', async () => {
     const folder = join(consoles.dist, 'disk2');
     mkdirSync(folder);

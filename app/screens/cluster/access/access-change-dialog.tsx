@@ -11,7 +11,7 @@ import {
 } from '../../../../electron/contract/keys/users.ts';
 import { callerVerdictLabels } from '../../../../electron/contract/keys/user-words.ts';
 import type { TableColumns } from '../../../../electron/contract/basics/table-columns.ts';
-import { type TargetCluster } from '../../../dialogs/change-dialog.tsx';
+import type { TargetCluster } from '../../../dialogs/change/options.ts';
 import { PreviewView } from '../../../dialogs/preview-view.tsx';
 import { RequestDialog } from '../../../dialogs/request-dialog.tsx';
 import { engineCalls, refreshQueries } from '../../../state/calls.ts';
@@ -201,7 +201,10 @@ function PreviewedChange(
       size={isTurnedOn ? 'lg' : 'md'}
       variant={isDangerous ? 'dangerSolid' : 'primary'}
       testId="key-change"
-      note={isTurnedOn ? 'This console, its backups and its drills keep working with authentication on.' : ''}
+      terms={{
+        runsOnEnter: !isDangerous && !isTurnedOn,
+        note: isTurnedOn ? 'This console, its backups and its drills keep working with authentication on.' : '',
+      }}
       request={change && { kind: 'usersChange', clusterId: props.cluster.clusterId, change }}
       preview={{
         follows: 'typing',

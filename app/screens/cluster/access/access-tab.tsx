@@ -4,6 +4,7 @@ import { ShieldCheck, ShieldOff } from 'lucide-react';
 import { use, useState } from 'react';
 import type { AccessState } from '../../../../electron/contract/keys/users.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
+import { ClusterDialogButton } from '../../../dialogs/cluster-dialog-button.tsx';
 import { engineCalls } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';
 import { Button } from '../../../ui/button.tsx';
@@ -45,6 +46,7 @@ export function AccessTab({ cluster }: { cluster: ClusterView }) {
             <BusyIndicator className="h-16 px-4">Reading users and roles…</BusyIndicator>
           )}
           {state !== undefined && <Authentication {...{ state, onRequest }} />}
+          {state !== undefined && <PasswordOnlyClients cluster={cluster} isAuthEnabled={state.isEnabled} />}
         </section>
         {state !== undefined && <UsersCard {...{ state, onRequest }} onCertificate={setCertificateOf} />}
         {state !== undefined && <RolesCard {...{ state, onRequest }} />}
@@ -87,6 +89,27 @@ function Authentication({ state: { isEnabled }, onRequest }: AccessCardProps) {
       >
         Turn {isEnabled ? 'off' : 'on'}…
       </Button>
+    </div>
+  );
+}
+
+function PasswordOnlyClients({ cluster, isAuthEnabled }: { cluster: ClusterView; isAuthEnabled: boolean }) {
+  const { clusterId, lastApplied = cluster } = cluster;
+  const isOptional = lastApplied.settings?.clientCertificates !== undefined;
+  const isPending = isOptional !== (cluster.settings?.clientCertificates !== undefined);
+  return (
+    <div className="flex items-center gap-3 border-t border-line px-4 py-2" data-testid="password-only">
+      <p className="mr-auto text-dim">
+        Clients with only a password are {isOptional && isAuthEnabled ? 'admitted' : 'refused'}.
+        {isPending && ' A change is saved, but not applied.'}
+      </p>
+      <ClusterDialogButton
+        dialog={isPending ? 'apply' : 'clientCertificates'}
+        clusterId={clusterId}
+        obstacle={!isPending && !isOptional && !isAuthEnabled && 'Turn authentication on first.'}
+      >
+        {isPending ? 'Apply…' : isOptional ? 'Refuse…' : 'Admit…'}
+      </ClusterDialogButton>
     </div>
   );
 }

@@ -119,15 +119,18 @@ export function UserCertificateDialog(props: {
       title="User certificate"
       description={`With this certificate, a client of ${cluster.name} authenticates as the user below without a password. You can revoke the certificate later.`}
       verb="Issue"
+      terms={{ runsOnEnter: true }}
       order={user === '' ? null : { clusterId: cluster.clusterId, user }}
       run={(order) =>
         engineCalls.clusters.access.call(order).finally(() => refreshQueries(engineCalls.users.certificates))
       }
-      renderResult={(access) => (
-        <div>
-          <Connection access={access} />
-        </div>
-      )}
+      result={{
+        render: (access) => (
+          <div>
+            <Connection access={access} />
+          </div>
+        ),
+      }}
     >
       <TextField
         label="User"

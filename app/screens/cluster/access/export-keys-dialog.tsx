@@ -32,37 +32,39 @@ export function ExportCaKeyDialog({ cluster, onClose }: ClusterDialogProps) {
       title={`Export the CA key of ${cluster.name}`}
       description="Export the CA key to back it up or to use it on another console. A console with the CA key can change the cluster's settings and members, and issue certificates. If the cluster has an intermediate CA, the exported file also contains that CA's key."
       verb="Export"
-      runsOnEnter
+      terms={{ runsOnEnter: true }}
       order={form.order}
       run={(order) => {
         form.set(blank);
         return engineCalls.clusters.exportKeys.call(order);
       }}
-      renderResult={(exported) => (
-        <div className="grid gap-2" data-testid="exported">
-          <p>
-            Save the encrypted file and store it somewhere other than this computer. Another console can import the file
-            with the passphrase.
-          </p>
-          <p className="text-dim">
-            When you add the cluster to another console, check that “Adopt a cluster” shows this CA fingerprint:
-          </p>
-          <p className="rounded-md bg-bg px-3 py-2 font-mono text-xs break-all">{exported.authority}</p>
-          <FailureNote failure={noting.error} />
-        </div>
-      )}
-      resultButtons={({ sealed, authority }) => [
-        {
-          label: `Save ${cluster.name}.keys`,
-          variant: isDownloaded ? 'plain' : 'primary',
-          onClick: () => download(sealed),
-        },
-        isDownloaded && {
-          label: 'I have the file',
-          variant: 'primary',
-          onClick: () => noting.mutate({ clusterId, authority }),
-        },
-      ]}
+      result={{
+        render: (exported) => (
+          <div className="grid gap-2" data-testid="exported">
+            <p>
+              Save the encrypted file and store it somewhere other than this computer. Another console can import the
+              file with the passphrase.
+            </p>
+            <p className="text-dim">
+              When you add the cluster to another console, check that “Adopt a cluster” shows this CA fingerprint:
+            </p>
+            <p className="rounded-md bg-bg px-3 py-2 font-mono text-xs break-all">{exported.authority}</p>
+            <FailureNote failure={noting.error} />
+          </div>
+        ),
+        buttons: ({ sealed, authority }) => [
+          {
+            label: `Save ${cluster.name}.keys`,
+            variant: isDownloaded ? 'plain' : 'primary',
+            onClick: () => download(sealed),
+          },
+          isDownloaded && {
+            label: 'I have the file',
+            variant: 'primary',
+            onClick: () => noting.mutate({ clusterId, authority }),
+          },
+        ],
+      }}
     >
       <div className="grid grid-cols-2 gap-3">
         <TextField

@@ -42,12 +42,10 @@ export function BackupDialog(props: { cluster: ClusterView; generations?: number
       title={generations ? `Back up ${name} as it was before a restore or recovery` : `Back up ${name}`}
       description={`${generations ? 'Synod downloads the replaced data from the hosts' : 'Synod downloads the backup from one node'} while the cluster keeps running.`}
       verb="Back up"
-      asksWhy
-      runsOnEnter
-      obstacle={isThere && !force && 'A file of this name exists.'}
+      terms={{ asksWhy: true, runsOnEnter: true, obstacle: isThere && !force && 'A file of this name exists.' }}
       order={path === null || recipients === null ? null : { clusterId, path, force, recipients, ...content }}
       run={(order, { why }) => engineCalls.backups.take.call({ ...order, why })}
-      renderResult={() => path !== null && !isEncrypted && <Proof path={path} />}
+      result={{ render: () => path !== null && !isEncrypted && <Proof path={path} /> }}
     >
       <FolderBrowser folder={folder} />
       <TextField

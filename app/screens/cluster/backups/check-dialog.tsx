@@ -105,15 +105,17 @@ export function BackupDetailsDialog({ cluster, file, onClose }: ClusterDialogPro
     <ChangeDialog
       {...frame}
       verb="Save in this directory"
-      closeLabel="Close"
+      terms={{ closeLabel: 'Close' }}
       order={folder.shown?.folder ?? null}
       run={(at) => engineCalls.backups.save.call({ from: file, to: joinLocalPath(at, savedAs) })}
-      renderResult={({ path, isEncrypted }) => (
-        <p className="[overflow-wrap:anywhere]">
-          Saved to {path}
-          {isEncrypted && ', encrypted'}.
-        </p>
-      )}
+      result={{
+        render: ({ path, isEncrypted }) => (
+          <p className="[overflow-wrap:anywhere]">
+            Saved to {path}
+            {isEncrypted && ', encrypted'}.
+          </p>
+        ),
+      }}
     >
       <FileCheck file={file} />
       <FolderBrowser folder={folder} />

@@ -115,13 +115,15 @@ function RestoreDialog(
     children?: ReactNode;
   },
 ) {
-  const { cluster, source, ...dialog } = props;
+  const { cluster, source, renderRemedy = () => null, ...dialog } = props;
   return (
     <RequestDialog
       {...dialog}
       size="lg"
       description="The cluster keeps its hosts, ports and certificates. Its current data is set aside on the hosts, so you can roll back to it later."
       variant="dangerSolid"
+      terms={{ obstacle: source === null && 'A verified backup or point in time is needed first.' }}
+      result={{ renderRemedy }}
       request={source && { kind: 'clusterRestore', clusterId: cluster.clusterId, source }}
       preview={{ render: (preview) => <RestorePreviewView preview={preview} /> }}
     />

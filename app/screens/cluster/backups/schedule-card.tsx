@@ -109,8 +109,11 @@ export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialo
       title={`Backup schedule of ${cluster.name}`}
       description="The nodes take these backups even when no console is running."
       verb={isOff && changesInterval ? 'Turn on backups' : 'Save'}
-      asksWhy={changesKeep}
-      obstacle={!changesInterval && !changesKeep && NOTHING_TO_CHANGE}
+      terms={{
+        asksWhy: changesKeep,
+        runsOnEnter: true,
+        obstacle: !changesInterval && !changesKeep && NOTHING_TO_CHANGE,
+      }}
       request={form.order && { kind: 'backupSettings', clusterId, keep: form.order.keep }}
       preview={changesKeep && formPreview}
       run={async (send, request) => {
@@ -119,8 +122,10 @@ export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialo
           await engineCalls.clusters.configure.call({ clusterId, heartbeatMs, electionTimeoutMs, settings });
         return changesKeep ? send(request) : null;
       }}
-      onDone={(operation) => operation === null && showPlan()}
-      resultButtons={() => [changesInterval && { label: 'Apply the interval…', variant: 'primary', onClick: showPlan }]}
+      result={{
+        onDone: (operation) => operation === null && showPlan(),
+        buttons: () => [changesInterval && { label: 'Apply the interval…', variant: 'primary', onClick: showPlan }],
+      }}
     >
       <TextField label={label} hint={forms} {...form.field('interval')} />
       <TextField

@@ -1,10 +1,11 @@
 import { useState } from 'react';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import { type TargetCluster, ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import type { TargetCluster } from '../../../dialogs/change/options.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { formatCount } from '../../../words/format.ts';
 import type { KeyAsRead } from './key-detail.tsx';
-import { keyChangeDialogProps, refetchKeyData } from './read-again.ts';
+import { keyChangeTerms, refetchKeyData } from './read-again.ts';
 
 export type KeyDeleteTarget = KeyAsRead & TargetCluster;
 
@@ -14,13 +15,13 @@ export function DeleteKeyDialog(props: { target: KeyDeleteTarget; onClose: () =>
   const { clusterId, key, seen } = target;
   return (
     <ChangeDialog
-      {...keyChangeDialogProps}
+      testId="key-change"
+      terms={{ ...keyChangeTerms, confirm: { name: key, called: 'the key' } }}
       cluster={target}
       onClose={props.onClose}
       title={`Delete the key ${key}`}
       verb="Delete"
       variant="dangerSolid"
-      confirm={{ name: key, called: 'the key' }}
       order={{ clusterId, key, seenRevision: seen.modRevision }}
       run={(order, { confirmName: confirmKey, why }) =>
         engineCalls.keys.delete.call({ ...order, confirmKey, why }).then(refetchKeyData)

@@ -5,7 +5,7 @@ import { useState } from 'react';
 import type { KeyVersion } from '../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { formatBytes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type KeyValue, MAX_STORED_VALUE_BYTES } from '../../../../electron/contract/keys/kv.ts';
-import type { TargetCluster } from '../../../dialogs/change-dialog.tsx';
+import type { TargetCluster } from '../../../dialogs/change/options.ts';
 import { linkToLease } from '../../../route/data-places.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { BusyIndicator } from '../../../ui/busy.tsx';

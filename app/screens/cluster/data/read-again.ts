@@ -20,8 +20,7 @@ export function refetchEvery(ms: number): (query: { state: { data: unknown; erro
 }
 
 /** Shared by the dialogs that write a key. */
-export const keyChangeDialogProps = {
+export const keyChangeTerms = {
   note: 'If another client changes this key first, your change is refused.',
-  testId: 'key-change',
   asksWhy: true,
 };

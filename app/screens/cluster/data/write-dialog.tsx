@@ -3,7 +3,8 @@ import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { formatBytes, formatDistinctByteSizes } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type KeyValue, MAX_STORED_VALUE_BYTES, MAX_VALUE_BYTES } from '../../../../electron/contract/keys/kv.ts';
-import { type TargetCluster, ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import type { TargetCluster } from '../../../dialogs/change/options.ts';
 import { engineCalls } from '../../../state/calls.ts';
 import { Button } from '../../../ui/button.tsx';
 import { FailureNote } from '../../../ui/failure-note.tsx';
@@ -19,7 +20,7 @@ import {
   keyValueDraftOf,
 } from './draft.ts';
 import { keyInputProblem } from './key-problem.ts';
-import { keyChangeDialogProps, refetchKeyData } from './read-again.ts';
+import { keyChangeTerms, refetchKeyData } from './read-again.ts';
 import { latestReadOptions } from './reading.ts';
 import { KeyValueView } from './value-view.tsx';
 
@@ -50,14 +51,14 @@ export function WriteKeyDialog(props: {
   return (
     <ChangeDialog
       cluster={target}
-      {...keyChangeDialogProps}
+      testId="key-change"
+      terms={{ ...keyChangeTerms, obstacle: lookup.isPending && 'Reading the key…' }}
       size="lg"
       onClose={props.onClose}
       title={isNew ? `New key in ${clusterName}` : `Write the key ${key}`}
       description={seen && `${clusterName} · last written at revision ${formatCount(seen.modRevision)}`}
       verb={isOther ? `Overwrite revision ${formatCount(seen.modRevision)}` : 'Write'}
       variant={isOther ? 'dangerSolid' : 'primary'}
-      obstacle={lookup.isPending && 'Reading the key…'}
       order={isValid ? { clusterId, key, seenRevision: seen?.modRevision ?? 0 } : null}
       run={async (order, { why }) => {
         lookup.reset();
@@ -65,23 +66,24 @@ export function WriteKeyDialog(props: {
         refetchKeyData();
         return order.key;
       }}
-      onDone={props.onWritten}
-      renderRemedy={({ kind }, onSuccess) =>
-        (kind === 'changedSince' || kind === 'changeUnknown') && (
-          <Button
-            needsEngine
-            className="justify-self-start"
-            onClick={() =>
-              lookup.mutate(
-                { clusterId, key, ...latestReadOptions, valueBytesUpTo: MAX_STORED_VALUE_BYTES },
-                { onSuccess },
-              )
-            }
-          >
-            Show the current value
-          </Button>
-        )
-      }
+      result={{
+        onDone: props.onWritten,
+        renderRemedy: ({ kind }, onSuccess) =>
+          (kind === 'changedSince' || kind === 'changeUnknown') && (
+            <Button
+              needsEngine
+              className="justify-self-start"
+              onClick={() =>
+                lookup.mutate(
+                  { clusterId, key, ...latestReadOptions, valueBytesUpTo: MAX_STORED_VALUE_BYTES },
+                  { onSuccess },
+                )
+              }
+            >
+              Show the current value
+            </Button>
+          ),
+      }}
     >
       <FailureNote failure={lookup.error} />
       {isOther && (

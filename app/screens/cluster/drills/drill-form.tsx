@@ -111,7 +111,7 @@ function DrillDialog({
       verb="Run the drill"
       variant="faultSolid"
       testId="preview-run"
-      asksWhy
+      terms={{ asksWhy: true }}
       order={given}
       preview={{
         ask: engineCalls.drills.check.call,

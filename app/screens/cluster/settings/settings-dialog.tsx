@@ -56,6 +56,19 @@ export function ChangeRecordingDialog(props: ClusterDialogProps) {
   );
 }
 
+export function ClientCertificatesDialog(props: ClusterDialogProps) {
+  const { name, settings: before = {}, lastApplied = props.cluster } = props.cluster;
+  const [typed, setTyped] = useState<SettingsForm>({
+    clientCertificates: lastApplied.settings?.clientCertificates ? 'required' : 'optional',
+  });
+  const settings = settingsChangeFromForm(typed);
+  return (
+    <SaveThenApply {...props} title={`Clients of ${name} with only a password`} change={settings && { settings }}>
+      <SettingsFields names={['clientCertificates']} before={before} typed={typed} onChange={setTyped} />
+    </SaveThenApply>
+  );
+}
+
 /** Saving changes only the desired state, so the plan that applies it follows at once. */
 function SaveThenApply(
   props: ClusterDialogProps & { title: string; change: Partial<ConfigureClusterRequest> | null; children: ReactNode },
@@ -68,14 +81,15 @@ function SaveThenApply(
       {...dialog}
       description="After you save, Synod shows the planned changes. No host is changed until you apply the plan."
       verb="Save"
-      runsOnEnter
+      terms={{ runsOnEnter: true }}
       order={change && { clusterId, heartbeatMs, electionTimeoutMs, ...change }}
       run={(order) => engineCalls.clusters.configure.call(order)}
-      onDone={(saved) =>
-        pendingSettingsOf({ ...saved, lastApplied }).length > 0
-          ? openClusterDialog('apply', clusterId)
-          : props.onClose()
-      }
+      result={{
+        onDone: (saved) =>
+          pendingSettingsOf({ ...saved, lastApplied }).length > 0
+            ? openClusterDialog('apply', clusterId)
+            : props.onClose(),
+      }}
     />
   );
 }
@@ -88,8 +102,8 @@ export function ApplySettingsDialog({ cluster, onClose }: ClusterDialogProps) {
       size="xl"
       title={`Apply the plan for ${cluster.name}`}
       verb="Apply this plan"
-      closeLabel="Close"
-      retry={PLAN_REMAINING_LABEL}
+      terms={{ closeLabel: 'Close' }}
+      result={{ retry: PLAN_REMAINING_LABEL }}
       request={{ kind: 'clusterApply', cluster: cluster.clusterId }}
       preview={planPreview}
       run={applyPlan}

@@ -19,10 +19,9 @@ export function CreateClusterDialog({ chosen, onClose }: { chosen: readonly stri
       onClose={onClose}
       size="lg"
       title="Create a cluster"
-      note="Nothing is changed before you apply the plan."
+      terms={{ note: 'Nothing is changed before you apply the plan.' }}
       verb="Apply this plan"
       testId="create-run"
-      retry={PLAN_REMAINING_LABEL}
       request={
         clusterId === null
           ? form.order && { kind: 'clusterCreate', ...form.order }
@@ -34,8 +33,11 @@ export function CreateClusterDialog({ chosen, onClose }: { chosen: readonly stri
         terms: (plan) => ({ ...planPreview.terms(plan), title: `Create ${plan.name}` }),
       }}
       run={applyPlan}
-      onDone={(begun) => setClusterId(begun.clusterId)}
-      resultButtons={(begun) => [openClusterButton(begun.clusterId, onClose)]}
+      result={{
+        retry: PLAN_REMAINING_LABEL,
+        onDone: (begun) => setClusterId(begun.clusterId),
+        buttons: (begun) => [openClusterButton(begun.clusterId, onClose)],
+      }}
     >
       <ClusterFormView form={form} hosts={hosts} />
     </RequestDialog>

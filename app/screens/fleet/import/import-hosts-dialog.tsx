@@ -54,23 +54,25 @@ export function ImportHostsDialog(props: {
       order={chosen.length === 0 ? null : chosen}
       // Do not await the result: a host that does not answer must not delay confirming the other hosts' keys.
       run={async (wanted) => adding.mutate(wanted)}
-      renderResult={() => (
-        <>
-          <MessageList tone="refusal" items={adding.data?.filter((reason) => reason !== null) ?? []} />
-          {added.map((host) => (
-            <AddedHostStatus key={host.hostId} host={host} />
-          ))}
-          {adding.isPending && <BusyIndicator>Connecting…</BusyIndicator>}
-        </>
-      )}
-      resultButtons={() => [
-        {
-          label: `Check ${pluralizeWithCommas(ready.length, 'host')}`,
-          variant: isDone ? 'primary' : 'plain',
-          obstacle: ready.length === 0 && 'No host is reachable and unused yet.',
-          onClick: () => props.onCheck(ready),
-        },
-      ]}
+      result={{
+        render: () => (
+          <>
+            <MessageList tone="refusal" items={adding.data?.filter((reason) => reason !== null) ?? []} />
+            {added.map((host) => (
+              <AddedHostStatus key={host.hostId} host={host} />
+            ))}
+            {adding.isPending && <BusyIndicator>Connecting…</BusyIndicator>}
+          </>
+        ),
+        buttons: () => [
+          {
+            label: `Check ${pluralizeWithCommas(ready.length, 'host')}`,
+            variant: isDone ? 'primary' : 'plain',
+            obstacle: ready.length === 0 && 'No host is reachable and unused yet.',
+            onClick: () => props.onCheck(ready),
+          },
+        ],
+      }}
     >
       <SegmentedControl
         label="Import from"

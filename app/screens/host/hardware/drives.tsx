@@ -75,8 +75,10 @@ function AcceptDrives(props: { host: HostView; isOffered: boolean; onAccepted: (
           testId="accept-drives"
           order={{ hostId: host.hostId }}
           run={(order) => engineCalls.health.acceptDrives.call(order).finally(onAccepted)}
-          onDone={({ warnings = [] }) => setOpen(warnings.length > 0)}
-          renderResult={({ warnings = [] }) => <MessageList tone="warning" items={warnings} />}
+          result={{
+            onDone: ({ warnings = [] }) => setOpen(warnings.length > 0),
+            render: ({ warnings = [] }) => <MessageList tone="warning" items={warnings} />,
+          }}
         >
           <p>
             From now on, Synod will compare this host's drives and network interfaces with their current state. This

@@ -34,7 +34,7 @@ export function EditHostDialog({ host, onClose }: { host: HostView; onClose: () 
         terms: ({ title }) => ({ title }),
       }}
       run={(send, request, { consents }) => send({ ...request, consents })}
-      renderResult={(done) => <HostChangeResult name={form.values.name} done={done} />}
+      result={{ render: (done) => <HostChangeResult name={form.values.name} done={done} /> }}
     >
       <HostLoginFields form={form} />
       <TextField

@@ -1,7 +1,8 @@
 import { useState } from 'react';
 import type { HostRemovalPreview } from '../../../../electron/contract/hosts/host-removal.ts';
 import type { ClusterView, HostView } from '../../../../electron/contract/model/model.ts';
-import { ChangeDialog, type ChangePreviewConfig } from '../../../dialogs/change-dialog.tsx';
+import { ChangeDialog } from '../../../dialogs/change-dialog.tsx';
+import type { ChangePreviewConfig } from '../../../dialogs/change/options.ts';
 import { MembersChangeDialog } from '../../../dialogs/members/members-dialog.tsx';
 import { fleetStore } from '../../../live/fleet.ts';
 import { goToRoute } from '../../../route/router.ts';
@@ -56,7 +57,10 @@ function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }
       verb={isGone ? 'Remove the lost host' : 'Remove from the fleet'}
       variant="danger"
       testId="host-remove-run"
-      confirm={isGone && { name: host.name, that: "Synod's files will remain on the host" }}
+      terms={{
+        obstacle: carried.length > 0 && !isGone && describeObstacle(host, counted),
+        confirm: isGone && { name: host.name, that: "Synod's files will remain on the host" },
+      }}
       order={carried.length === 0 || isGone ? { hostId: host.hostId, isGone } : null}
       {...(carried.length === 0 && { preview: removalPreview(host) })}
       run={(order, { confirmName }) =>
@@ -97,6 +101,10 @@ function RemoveDialog({ host, onClose }: { host: HostView; onClose: () => void }
       </div>
     </ChangeDialog>
   );
+}
+
+function describeObstacle({ name }: HostView, counted: readonly Carried[]): string {
+  return counted.length > 0 ? `${name} still has a node.` : `${name} still has the files of a node.`;
 }
 
 function removalPreview({ name }: HostView): ChangePreviewConfig<{ hostId: string }, HostRemovalPreview> {

@@ -14,7 +14,8 @@ import {
   type KeyUndoProgress,
 } from '../../../../../electron/contract/keys/key-undo.ts';
 import type { Failure } from '../../../../../electron/contract/model/model.ts';
-import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
+import { ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
+import type { TargetCluster } from '../../../../dialogs/change/options.ts';
 import { engineCalls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { FailureNote } from '../../../../ui/failure-note.tsx';
@@ -64,9 +65,11 @@ export function UndoKeyChangesDialog(props: {
       onClose={props.onClose}
       title={form === null ? 'Undo' : 'Undo recent changes'}
       verb="Undo"
-      note="The changes are undone with new writes, which you can also undo. If a key changes after this preview, the undo skips it."
+      terms={{
+        note: 'The changes are undone with new writes, which you can also undo. If a key changes after this preview, the undo skips it.',
+        asksWhy: true,
+      }}
       testId="undo-run"
-      asksWhy
       order={question && { clusterId, ...question, seen, archive }}
       preview={{
         ask: (order, options) => engineCalls.keys.previewUndo.call(order, options),
@@ -84,25 +87,26 @@ export function UndoKeyChangesDialog(props: {
         render: (preview) => <Preview {...{ preview, clusterId }} showsTitle={form !== null} />,
       }}
       run={(_, { shown, why }) => write(shown.plan, why)}
-      progress={<Standing total={total} last={last} failure={null} />}
-      onStop={stop}
-      renderResult={({ failure }) => <Standing total={total} last={last} failure={failure} />}
-      resultButtons={({ plan }, { startOver }) => [
-        last !== null &&
-          last.revisions.length > 0 && {
-            label: 'Revert this undo…',
-            isAside: true,
-            onClick: () => props.onOther({ prefix: '', spans: last.revisions }),
+      running={{ progress: <Standing total={total} last={last} failure={null} />, onStop: stop }}
+      result={{
+        render: ({ failure }) => <Standing total={total} last={last} failure={failure} />,
+        buttons: ({ plan }, { startOver }) => [
+          last !== null &&
+            last.revisions.length > 0 && {
+              label: 'Revert this undo…',
+              isAside: true,
+              onClick: () => props.onOther({ prefix: '', spans: last.revisions }),
+            },
+          last?.next !== null && {
+            label: 'Show remaining keys',
+            variant: 'primary',
+            onClick: () => {
+              setSeen(plan.seen);
+              startOver();
+            },
           },
-        last?.next !== null && {
-          label: 'Show remaining keys',
-          variant: 'primary',
-          onClick: () => {
-            setSeen(plan.seen);
-            startOver();
-          },
-        },
-      ]}
+        ],
+      }}
     >
       {seen === null && form}
       <ArchiveQueryStatus clusterId={clusterId} />

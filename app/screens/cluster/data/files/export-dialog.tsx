@@ -1,7 +1,8 @@
 import { useRef, useState } from 'react';
 import { pluralizeWithCommas } from '../../../../../cluster-node/shared/contract/common/wording.ts';
 import { exportKeyChunks } from '../../../../../electron/shared/key-transfer.ts';
-import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
+import { ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
+import type { TargetCluster } from '../../../../dialogs/change/options.ts';
 import { engineCalls } from '../../../../state/calls.ts';
 import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { TextField } from '../../../../ui/field.tsx';
@@ -49,12 +50,14 @@ export function ExportKeyValuesDialog(
       description="Creates a JSON file with the keys and values at one revision, including binary data. To include history, users and roles, take a backup instead."
       verb="Export"
       testId="export-run"
+      terms={{ runsOnEnter: true }}
       order={form.order}
       run={save}
-      progress={<BusyIndicator>{progress}</BusyIndicator>}
-      onStop={() => (isStopped.current = true)}
-      isDone={(outcome) => outcome !== null}
-      renderResult={(outcome) => <output className="[overflow-wrap:anywhere]">{outcome}</output>}
+      running={{ progress: <BusyIndicator>{progress}</BusyIndicator>, onStop: () => (isStopped.current = true) }}
+      result={{
+        isDone: (outcome) => outcome !== null,
+        render: (outcome) => <output className="[overflow-wrap:anywhere]">{outcome}</output>,
+      }}
     >
       <TextField
         label="Keys that start with"

@@ -12,7 +12,8 @@ import {
   previewKeyImport,
   runKeyImport,
 } from '../../../../../electron/shared/key-transfer.ts';
-import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
+import { ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
+import type { TargetCluster } from '../../../../dialogs/change/options.ts';
 import { engineCalls } from '../../../../state/calls.ts';
 import { failureOf } from '../../../../state/failure.ts';
 import { CheckboxField } from '../../../../ui/check-field.tsx';
@@ -65,7 +66,7 @@ export function ImportKeyValuesDialog({ clusterId, clusterName, onClose }: Targe
       verb="Import"
       variant={overwrite ? 'dangerSolid' : 'primary'}
       testId="import-run"
-      asksWhy
+      terms={{ asksWhy: true }}
       order={file ? { file, round, clusterId, withLeased } : null}
       preview={{
         ask: planOf,
@@ -99,12 +100,13 @@ export function ImportKeyValuesDialog({ clusterId, clusterName, onClose }: Targe
         ),
       }}
       run={(_, { shown, why }) => write(shown, why)}
-      progress={progress(null)}
-      onStop={stop}
-      renderResult={progress}
-      resultButtons={(_, { startOver }) => [
-        through !== total && { label: 'Show remaining keys', variant: 'primary', onClick: startOver },
-      ]}
+      running={{ progress: progress(null), onStop: stop }}
+      result={{
+        render: progress,
+        buttons: (_, { startOver }) => [
+          through !== total && { label: 'Show remaining keys', variant: 'primary', onClick: startOver },
+        ],
+      }}
     >
       <TextField
         type="file"

@@ -3,7 +3,8 @@ import {
   type LeaseRevocationProgress,
   runLeaseRevocation,
 } from '../../../../../electron/contract/keys/client-leases.ts';
-import { ChangeDialog, type TargetCluster } from '../../../../dialogs/change-dialog.tsx';
+import { ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
+import type { TargetCluster } from '../../../../dialogs/change/options.ts';
 import { ChangeStepList } from '../../../../dialogs/ordered-steps.tsx';
 import { engineCalls } from '../../../../state/calls.ts';
 import { MessageList } from '../../../../ui/message-list.tsx';
@@ -23,7 +24,7 @@ export function RevokeClientLeasesDialog(props: TargetCluster & { by: string; on
       verb="Revoke"
       variant="dangerSolid"
       testId="revoke-by"
-      needs="leases.revokeBy"
+      terms={{ needs: 'leases.revokeBy' }}
       order={{ clusterId, by }}
       preview={{
         ask: (order, options) => engineCalls.leases.previewRevokeBy.call(order, options),
@@ -46,16 +47,18 @@ export function RevokeClientLeasesDialog(props: TargetCluster & { by: string; on
       run={(_, { shown: { plan }, why }) =>
         run(runLeaseRevocation((step) => engineCalls.leases.revokeBy.call(step), { clusterId, plan, why }))
       }
-      progress={<output>{last?.outcome ?? 'Revoking…'}</output>}
-      onStop={stop}
-      renderResult={() =>
-        last && (
-          <output data-testid="revoke-by-result">{last.isComplete ? last.outcome : `Stopped. ${last.outcome}`}</output>
-        )
-      }
-      resultButtons={(_, { startOver }) => [
-        last?.remaining !== 0 && { label: 'Preview the remaining leases', needsEngine: true, onClick: startOver },
-      ]}
+      running={{ progress: <output>{last?.outcome ?? 'Revoking…'}</output>, onStop: stop }}
+      result={{
+        render: () =>
+          last && (
+            <output data-testid="revoke-by-result">
+              {last.isComplete ? last.outcome : `Stopped. ${last.outcome}`}
+            </output>
+          ),
+        buttons: (_, { startOver }) => [
+          last?.remaining !== 0 && { label: 'Preview the remaining leases', needsEngine: true, onClick: startOver },
+        ],
+      }}
     />
   );
 }

@@ -1,4 +1,5 @@
-import { type TargetCluster, ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
+import { ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
+import type { TargetCluster } from '../../../../dialogs/change/options.ts';
 import { ChangeStepList } from '../../../../dialogs/ordered-steps.tsx';
 import { engineCalls } from '../../../../state/calls.ts';
 import { MessageList } from '../../../../ui/message-list.tsx';

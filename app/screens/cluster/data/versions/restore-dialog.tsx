@@ -1,11 +1,12 @@
 import type { KeyVersion } from '../../../../../cluster-node/shared/contract/clients/inspection.ts';
 import { keyRestoreLeaseWarnings } from '../../../../../electron/contract/keys/key-history.ts';
-import { type TargetCluster, ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
+import { ChangeDialog } from '../../../../dialogs/change-dialog.tsx';
+import type { TargetCluster } from '../../../../dialogs/change/options.ts';
 import { engineCalls } from '../../../../state/calls.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { MessageList } from '../../../../ui/message-list.tsx';
 import { formatCount } from '../../../../words/format.ts';
-import { keyChangeDialogProps, refetchKeyData } from '../read-again.ts';
+import { keyChangeTerms, refetchKeyData } from '../read-again.ts';
 import { KeyVersionDiff } from './difference.tsx';
 import { useArchiveAccess } from '../archive.tsx';
 
@@ -36,29 +37,31 @@ export function RestoreKeyDialog({
   return (
     <ChangeDialog
       cluster={target}
-      {...keyChangeDialogProps}
+      testId="key-change"
+      terms={keyChangeTerms}
       size="lg"
       onClose={props.onClose}
       title={isDeleted ? 'Restore a deleted key' : 'Revert to an earlier value'}
       verb={isDeleted ? 'Restore' : 'Revert'}
       order={{ clusterId, key, revision: version.readAt, seenRevision }}
       run={(order, { why }) => engineCalls.keys.restore.call({ ...order, why, archive }).finally(refetchKeyData)}
-      onDone={props.onRestored}
-      renderRemedy={({ kind }, startOver) =>
-        (kind === 'changedSince' || kind === 'changeUnknown') && (
-          <Button
-            needsEngine
-            className="justify-self-start"
-            disabled={props.onRenew === null}
-            onClick={() => {
-              props.onRenew?.();
-              startOver();
-            }}
-          >
-            Compare with the current value
-          </Button>
-        )
-      }
+      result={{
+        onDone: props.onRestored,
+        renderRemedy: ({ kind }, startOver) =>
+          (kind === 'changedSince' || kind === 'changeUnknown') && (
+            <Button
+              needsEngine
+              className="justify-self-start"
+              disabled={props.onRenew === null}
+              onClick={() => {
+                props.onRenew?.();
+                startOver();
+              }}
+            >
+              Compare with the current value
+            </Button>
+          ),
+      }}
     >
       <p>
         <b className="font-mono [overflow-wrap:anywhere]">{key}</b> will be set to its value at revision{' '}
