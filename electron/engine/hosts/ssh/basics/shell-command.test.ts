@@ -1,6 +1,9 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { describe, expect, it } from 'vitest';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { LOG_OWN_LOGIN } from './own-marks.ts';
 import { outputAfterMarker } from './own-output.ts';
 import { ShellFragment, scriptFromStdin, sh, shellQuote, wrapForLoginShell } from './shell-command.ts';
 
@@ -42,6 +45,23 @@ describe('shell quoting', () => {
     expect(
       outputAfterMarker(execFileSync(login, ['-c', wrapForLoginShell(scriptFromStdin)], script)).toString('utf8'),
     ).toBe('!2\n');
+  });
+
+  it.each(logins)(
+    "prints only the command's output for a connection's first command in %s, without logger",
+    (login) => {
+      const env = { SSH_CLIENT: '192.0.2.1 50001 22', PATH: '/nonexistent' };
+      const { stdout } = spawnSync(login, ['-c', wrapForLoginShell(sh`printf a`, { isFirst: true })], { env });
+      expect(outputAfterMarker(stdout).toString('utf8')).toBe('a');
+    },
+  );
+
+  it.each(['/bin/sh', '/bin/bash'].filter(existsSync))("ends a session's output in %s while logger hangs", (shell) => {
+    const folder = mkdtempSync(join(tmpdir(), 'synod-logger-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    writeFileSync(join(folder, 'logger'), '#!/bin/sh\nwhile [ -e "$0" ]; do sleep 0.1; done\n', { mode: 0o755 });
+    const env = { SSH_CLIENT: '192.0.2.1 50001 22', PATH: `${folder}:${process.env['PATH']}` };
+    expect(spawnSync(shell, ['-c', LOG_OWN_LOGIN], { env, timeout: 3000 }).error).toBeUndefined();
   });
 
   it('produces no characters that csh or fish would interpret', () => {
