@@ -27,6 +27,11 @@ export function firewallReaderResources(
       ['Slice', 'system.slice'],
       ['TimeoutStopSec', '2'],
       ['Nice', '10'],
+      ['CPUQuota', '10%'],
+      // nft caches the whole ruleset. It must fail an allocation first, because the node counts the host's OOM kills.
+      ['LimitDATA', '128M'],
+      ['MemoryMax', '192M'],
+      ['LimitCORE', '0'],
       ['CapabilityBoundingSet', 'CAP_NET_ADMIN'],
       ['NoNewPrivileges', 'yes'],
       ['ProtectSystem', 'strict'],
