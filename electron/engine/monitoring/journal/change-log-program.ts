@@ -12,6 +12,10 @@ const KNOWN_PROGRAMS = `apk apt apt-get blockdev chattr chmod chown conntrack cp
   fallocate firewall-cmd fsfreeze ip ip6tables iptables iptables-restore ln mount mv nft nmcli pkill prlimit reboot rm rpm
   sed setenforce swapoff sysctl systemctl tc timedatectl ufw umount yum zypper`.replaceAll(/\s+/g, ' ');
 
+/** A login is marked as Synod's own within this time. */
+export const MARK_SECONDS = 60;
+const MAX_USER_LOOKUPS = 100;
+
 /** Variables: `from` and `to` in Unix seconds, `zone` as `date +%z` prints it, and `year` and `month` of `to`. */
 export const CHANGE_LOG_PROGRAM = String.raw`
 function seconds(y, m, d, clock, offset,    days) {
@@ -27,37 +31,63 @@ function iso(text, offset) {
 }
 function say(at, fields) { if (at >= from && at <= to) printf "%.3f\t%s\n", at, fields }
 function program(path) { sub(/.*\//, "", path); return substr(path, 1, 64) }
-function sudo(at, text,    start, words, count, i, name, inner) {
+function userOf(uid,    command, line) {
+  if (!(uid in users) && uid ~ /^[0-9]+$/ && lookups++ < ${MAX_USER_LOOKUPS}) {
+    command = "timeout 1 getent passwd " uid " 2>/dev/null"
+    command | getline line; close(command)
+    users[uid] = substr(line, 1, index(line, ":") - 1)
+  }
+  return (uid in users) ? users[uid] : ""
+}
+# Any user can log under any program's name, and sudo logs as its caller. So only root's line may name somebody else.
+function sudo(at, text, uid,    start, words, count, i, name, inner, user) {
   sub(/^ +/, "", text)
   start = index(text, " ; COMMAND=")
   if (!start || text !~ /^[^ ]+ : +(TTY|HOST|CHROOT|PWD)=/) return
   count = split(substr(text, start + 11), words, " ")
   name = program(words[1])
   if (name == "true" || name == "list" || words[2] == "${OWN_SUDO_VARIABLE}") return
+  user = substr(text, 1, index(text, " ") - 1)
+  if (uid != "0" && userOf(uid) != user) { if (userOf(uid) != "") return; user = "UID " uid }
   if (name ~ /^(env|(ba|da|z)?sh|nice|ionice|nohup|setsid|timeout|systemd-run)$/) {
     for (i = 2; i < count && words[i] ~ /^(-|[0-9]+s?$|[A-Za-z_][A-Za-z_0-9]*=)/; i++) ;
     inner = words[i]; sub(/^["\047]/, "", inner); inner = program(inner)
     if (inner == "" || !index(" ${KNOWN_PROGRAMS} ", " " inner " ")) inner = ""
   }
-  say(at, "sudo\t" substr(text, 1, index(text, " ") - 1) "\t" name "\t" inner)
+  say(at, "sudo\t" user "\t" name "\t" inner)
 }
-function syslog(at, field,    name, text, words) {
-  name = $field; sub(/[\[:].*/, "", name)
-  text = substr($0, index($0, " " $field " ") + length($field) + 2)
+function entry(at, name, text, uid,    words) {
   split(text, words, " ")
-  if (name ~ /^sudo(-rs)?$/) sudo(at, text)
+  if (name ~ /^sudo(-rs)?$/) sudo(at, text, uid)
+  else if (name == "${OWN_LOGIN_TAG}") marks[uid == "0" ? "root" : userOf(uid), words[3] " " words[4], int(at / ${MARK_SECONDS})] = 1
+  else if (uid != "0") return
   else if (name ~ /^sshd/ && text ~ /^Accepted [^ ]+ for [^ ]+ from [^ ]+ port /) {
-    loginAt[++logins] = at; login[logins] = words[4] "\t" words[6]; latest[words[6] " " words[8]] = logins
+    loginAt[++logins] = at; login[logins] = words[4] " " words[6] " " words[8]
   }
-  else if (name == "${OWN_LOGIN_TAG}") delete login[latest[words[3] " " words[4]]]
   else if (name == "login" && text ~ /session opened for user /) { sub(/\(.*/, "", words[6]); say(at, "login\t" words[6]) }
   else if (name == "systemd-logind" && text ~ /^System is (rebooting|powering down|halting)/) say(at, "shutdown\t" (words[3] ~ /^rebooting/))
-  else if (name == "systemd" && $field ~ /\[1\]/ && text ~ /^Startup finished/ && at < booted) say(at, "boot")
+  else if (name == "systemd" && text ~ /^Startup finished/ && at < booted) say(at, "boot")
+}
+# A file does not say who wrote a line, so all count as root's.
+function syslog(at, field,    name) {
+  name = $field; sub(/[\[:].*/, "", name)
+  if (name != "systemd" || $field ~ /\[1\]/) entry(at, name, substr($0, index($0, " " $field " ") + length($field) + 2), "0")
+}
+function json(name,    rest) {
+  if (!match($0, "\"" name "\" ?: ?\"")) return ""
+  rest = substr($0, RSTART + RLENGTH)
+  gsub(/\\\\/, "?", rest); gsub(/\\"/, "\047", rest)
+  return substr(rest, 1, index(rest, "\"") - 1)
+}
+function isMarked(user, peer, at,    slot) {
+  slot = int(at / ${MARK_SECONDS})
+  return ((user, peer, slot) in marks) || ((user, peer, slot + 1) in marks)
 }
 function package(at, action, name) { if (!seen[name, action == "removed"]++ || source != "rpm") say(at, "package\t" action "\t" name) }
 BEGIN { say(booted, "boot") }
+/^@cut$/ { isCut = 1; next }
 /^@[a-z]+$/ { source = substr($0, 2); next }
-source == "journal" && /^[0-9]+\.[0-9]+ / { syslog($1 + 0, 3) }
+source == "journal" && /[}]$/ { entry(json("__REALTIME_TIMESTAMP") / 1000000, json("SYSLOG_IDENTIFIER"), json("MESSAGE"), json("_UID")) }
 source == "syslog" {
   if (/^[0-9][0-9][0-9][0-9]-/) { at = iso($1, zone); field = 3 }
   else if (/^[A-Z][a-z][a-z] +[0-9]+ [0-9:]+ /) {
@@ -65,6 +95,8 @@ source == "syslog" {
     at = seconds(year - (m > month + 1), m, $2, $3, zone); field = 5
   }
   else next
+  if (isCut && at > from) print "0\tcut"
+  isCut = 0
   if (at >= from && (!journal || at < journal)) syslog(at, field)
 }
 source == "dpkg" && $3 ~ /^(install|upgrade|remove)$/ {
@@ -81,5 +113,10 @@ source == "apk" && sub(/^\( *[0-9]+\/[0-9]+\) /, "") && $1 ~ /^(Installing|Upgra
   package(apkAt, $1 == "Purged" ? "removed" : tolower($1), $2 " " $NF)
 }
 source == "timeout" { print "0\ttimeout"; source = "" }
-END { for (i = 1; i <= logins; i++) if (i in login) say(loginAt[i], "login\t" login[i]) }
+END {
+  for (i = 1; i <= logins; i++) {
+    split(login[i], parts, " "); peer = parts[2] " " parts[3]
+    if (!isMarked(parts[1], peer, loginAt[i]) && !isMarked("root", peer, loginAt[i])) say(loginAt[i], "login\t" parts[1] "\t" parts[2])
+  }
+}
 `;

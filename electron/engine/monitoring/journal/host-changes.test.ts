@@ -12,30 +12,44 @@ let folder: string;
 const program = (name: string, script: string) =>
   writeFileSync(join(folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
 const log = (name: string, text: string) => writeFileSync(join(folder, name), `${text}\n`);
-/** Each line begins with its seconds after noon. */
+/** Each line has its seconds after noon, its sender's UID unless that is root, and its program. */
 function journal(text: string): void {
+  const entries = Array.from(
+    text.matchAll(/^(-?\d+) (?:(\d+) )?([\w-]+)\S*: (.*)$/gm),
+    ([, second, uid, name, line]) => ({
+      MESSAGE: line,
+      __REALTIME_TIMESTAMP: `${NOON + Number(second)}000000`,
+      SYSLOG_IDENTIFIER: name,
+      _UID: uid ?? '0',
+    }),
+  );
   log(
     'journal',
-    text.replaceAll(/^-?\d+/gm, (second) => `${NOON + Number(second)}.000000 db1`),
+    entries
+      .toReversed()
+      .map((entry) => JSON.stringify(entry))
+      .join('\n'),
   );
-  program('journalctl', `cat ${folder}/journal`);
+  const first = `${NOON + Number.parseInt(text)}.000000 db1`;
+  program('journalctl', `case "$*" in *json*) cat ${folder}/journal ;; *) echo ${first} ;; esac`);
 }
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'synod-changes-'));
   for (const name of ['journalctl', 'nft', 'rpm', 'iptables-legacy-save']) program(name, 'exit 1');
+  program('getent', 'case $2 in 1000) echo ops:x:1000 ;; 1001) echo eve:x:1001 ;; esac');
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
 /** The host's time zone is two hours ahead of UTC. */
-async function read() {
+async function read({ usesSudo = false } = {}) {
   const request = {
     place: 'home',
     nodeId: 'n-aaaaaaaa',
     fromUnixMs: NOON * 1000,
     toUnixMs: (NOON + 3600) * 1000,
     expectedSinceUnixMs: NOON * 1000,
-    usesSudo: false,
+    usesSudo,
     endpointWords: ['192.0.2.11', '2380'],
     logFolder: folder,
   } as const;
@@ -72,10 +86,10 @@ test('sudo commands are listed with their program, and no argument leaves the ho
 test("Synod's logins and sudo calls are left out, and those of a person with the same login and address are not", async () => {
   journal(`0 sshd[9]: Accepted publickey for ops from 192.0.2.1 port 50001 ssh2: ED25519 SHA256:abc
 1 sshd-session[10]: Accepted publickey for ops from 192.0.2.1 port 50002 ssh2: ED25519 SHA256:abc
-1 synod-console[11]: login from 192.0.2.1 50001 22
+1 1000 synod-console[11]: login from 192.0.2.1 50001 22
 2 sudo[12]:      ops : PWD=/home/ops ; USER=root ; COMMAND=/usr/bin/true
 2 sudo[13]:      ops : PWD=/home/ops ; USER=root ; COMMAND=/usr/bin/env SYNOD_CONSOLE=1 /bin/sh -s
-3 sudo[14]:      ops : PWD=/home/ops ; USER=root ; COMMAND=/bin/sh -s
+3 1000 sudo[14]:      ops : PWD=/home/ops ; USER=root ; COMMAND=/bin/sh -s
 4 sshd[15]: Invalid user Accepted publickey for root from 192.0.2.66 port 1 from 192.0.2.9 port 4
 5 login[16]: pam_unix(login:session): session opened for user root(uid=0) by LOGIN(uid=0)
 6 systemd-logind[17]: System is rebooting.
@@ -87,6 +101,35 @@ test("Synod's logins and sudo calls are left out, and those of a person with the
     '6 the host began to reboot',
     '40 the host booted',
   ]);
+});
+
+test("a user's journal entries can neither name another user, nor invent a login or a reboot, nor hide another's login", async () => {
+  journal(`0 sshd[9]: Accepted publickey for ops from 192.0.2.1 port 50001 ssh2
+1 1001 synod-console[10]: login from 192.0.2.1 50001 22
+2 1001 sudo[11]:      ops : PWD=/ ; USER=root ; COMMAND=/usr/bin/rm
+3 1001 sudo[11]:      ops : PWD=/ ; USER=root ; COMMAND=/usr/bin/rm ","_UID":"0"
+4 1001 sshd[12]: Accepted publickey for root from 192.0.2.66 port 1 ssh2
+5 1001 systemd-logind[13]: System is rebooting.
+6 sshd[14]: Invalid user x : PWD=/ ; COMMAND=/usr/bin/rm from 192.0.2.66 port 4
+7 1002 sudo[15]:      ops : PWD=/ ; USER=root ; COMMAND=/usr/bin/\x1b[2Jrm`);
+  expect((await read()).lines).toEqual([
+    '0 ops logged in from 192.0.2.1',
+    String.raw`7 UID 1002 used sudo to run \u001b[2Jrm`,
+  ]);
+});
+
+test('an auth.log that a flood has made too long is named only if a part of the period was cut off', async () => {
+  const flood = (time: string) => `Mar  1 ${time} db1 sshd[9]: Invalid user ${'x'.repeat(8000)}\n`.repeat(1100);
+  log('auth.log', flood('14:10:00'));
+  expect((await read()).unread.join()).toContain('Only the last 8 MiB');
+  log('auth.log', flood('13:10:00'));
+  expect((await read()).unread.join()).not.toContain('Only the last 8 MiB');
+});
+
+test("the logs are read as the login if sudo's rules allow only certain commands", async () => {
+  program('sudo', '[ "$*" = "-n true" ]');
+  log('dpkg.log', '2026-03-01 14:00:05 remove chrony:amd64 4.3-2 <none>');
+  expect((await read({ usesSudo: true })).lines).toEqual(['5 the package chrony 4.3-2 was removed']);
 });
 
 test('auth.log and its rotated part supply the time before the journal begins, in both of their formats', async () => {

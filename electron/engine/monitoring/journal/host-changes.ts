@@ -16,7 +16,7 @@ import type { Period } from '../../../contract/basics/period.ts';
 import type { ReadOnlyShellScript } from '../../hosts/port/script.ts';
 import { OWN_LOGIN_TAG, OWN_SUDO_PREFIX } from '../../hosts/ssh/basics/own-marks.ts';
 import { shellQuote } from '../../hosts/ssh/basics/shell-command.ts';
-import { CHANGE_LOG_PROGRAM } from './change-log-program.ts';
+import { CHANGE_LOG_PROGRAM, MARK_SECONDS } from './change-log-program.ts';
 
 const MAX_LINES = 3000;
 const MAX_LOG_BYTES = 8 << 20;
@@ -24,8 +24,6 @@ const MAX_COMMAND_SECONDS = 4;
 /** Packages with less time between them are listed as one change. */
 const PACKAGE_GAP_MS = 60_000;
 const NAMED_PACKAGES = 5;
-/** A login is marked as Synod's own within this time. */
-const MARK_SECONDS = 60;
 const SYSTEM_IS_GOING_DOWN = '98268866d1d54a499c4e98921d93bc40';
 const STARTUP_FINISHED = 'b07a249cd024414a82dd00cd181378ff';
 
@@ -61,7 +59,7 @@ function prelude({ fromUnixMs, toUnixMs, usesSudo, place }: HostChangesRequest):
   return String.raw`LC_ALL=C; export LC_ALL; PATH=$PATH:/usr/sbin:/sbin
 ${place === 'home' ? 'cd "$HOME" || exit' : ''}
 from=${Math.max(0, Math.floor(fromUnixMs / 1000))} to=${Math.ceil(toUnixMs / 1000)} elevate=
-${usesSudo ? `! sudo -n true 2>/dev/null || elevate='sudo -n -- ${OWN_SUDO_PREFIX.join(' ')}'` : ''}
+${usesSudo ? `elevate='sudo -n -- ${OWN_SUDO_PREFIX.join(' ')}'; $elevate true 2>/dev/null || elevate=` : ''}
 has() { command -v "$1" >/dev/null 2>&1; }
 limited() { $elevate timeout ${MAX_COMMAND_SECONDS} "$@" 2>/dev/null; }
 note() { printf '0\t%s\t%s\n' "$1" "$2"; }`;
@@ -74,7 +72,9 @@ function logs({ logFolder = '/var/log', expectedSinceUnixMs }: HostChangesReques
 section() { printf '\n@%s\n' "$1"; shift; limited "$@"; [ $? != 124 ] || printf '\n@timeout\n'; }
 # A log and its rotated part, oldest first.
 file() { for one in "$logs/$2.1" "$logs/$2"-*[0-9] "$logs/$2"; do
-  [ ! -f "$one" ] || [ "$(stat -c %Y "$one")" -lt $from ] || section "$1" tail -c ${MAX_LOG_BYTES} "$one"
+  [ -f "$one" ] && [ "$(stat -c %Y "$one")" -ge $from ] || continue
+  [ "$(stat -c %s "$one")" -le ${MAX_LOG_BYTES} ] || printf '\n@cut\n'
+  section "$1" tail -c ${MAX_LOG_BYTES} "$one"
 done; }
 readable() { [ -f "$logs/$1" ] && { [ -r "$logs/$1" ] || [ -n "$elevate" ]; }; }
 journal=$(limited journalctl --system -q -o short-unix | head -n 1 | sed -n 's/^\([0-9]*\)\..*/\1/p')
@@ -88,7 +88,9 @@ readable dpkg.log || readable dnf.rpm.log || readable apk.log || note noPackageL
 IFS=. read -r uptime _ </proc/uptime
 {
   [ -z "$auth" ] || [ "0$journal" -gt 0 -a "0$journal" -le $from ] || file syslog $auth
-  [ -z "$journal" ] || section journal journalctl -q -o short-unix --since @$from --until @$((to + ${MARK_SECONDS})) \
+  # Newest first, so that a flood of failed logins costs only the oldest entries.
+  [ -z "$journal" ] || section journal journalctl -q -r -o json --output-fields=MESSAGE,SYSLOG_IDENTIFIER,_UID \
+    --since @$from --until @$((to + ${MARK_SECONDS})) \
     ${matches} + MESSAGE_ID=${SYSTEM_IS_GOING_DOWN} + MESSAGE_ID=${STARTUP_FINISHED} _PID=1
   file dpkg dpkg.log; file dnf dnf.rpm.log; file apk apk.log
   [ -z "$rpm" ] || [ "$(stat -c %Y /var/lib/rpm/* | sort -n | tail -n 1)" -lt $from ] ||
@@ -132,6 +134,8 @@ const notes: Readonly<Record<string, (detail: string) => string>> = {
   noPackageLog: (hasRpm) =>
     `${hasRpm ? 'Removed packages' : 'Packages'} are not listed, because there is no readable log of dpkg, dnf or apk.`,
   timeout: () => `A log could not be read within ${MAX_COMMAND_SECONDS} s, so some changes may be missing.`,
+  cut: () =>
+    `Only the last ${MAX_LOG_BYTES >> 20} MiB of a log were read, so earlier logins and sudo commands are not listed.`,
   failed: () => 'The logs could not be evaluated, because awk failed.',
   tooMany: () => `Only the last ${MAX_LINES} entries of the logs were read.`,
   noFirewallLog: () =>
