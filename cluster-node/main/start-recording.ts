@@ -40,7 +40,7 @@ export function startFlightRecording(
   growth
     .load(loaded.dataDir, performance.now())
     .catch((err: unknown) => parts.logger.warn({ err }, 'cannot read earlier growth from the flight record'));
-  const kernelTables = new KernelTableMonitor(recorder);
+  const kernelTables = new KernelTableMonitor(recorder, join(recorderFolder(loaded.dataDir), 'kernel-tables.json'));
   followInstalledUnits(parts);
   const paceCompilers = createCompilerPacer();
   const onSample: RecorderSamplerDeps['onSample'] = (measured, nowMs) => {

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
@@ -22,14 +22,18 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(root, { recursive: true }));
 
-test("changed mounts and addresses are recorded, and those of logins, containers and IPv6's privacy are not", () => {
-  const data = (options: string) => `36 25 254:1 / /srv/data rw,relatime shared:1 - ext4 /dev/vdb ${options}\n`;
-  const local = (address: string) =>
-    `  +-- 192.0.2.0/24 2 0 2\n     |-- ${address}\n        /32 host LOCAL\n     |-- 192.0.2.255\n        /32 link BROADCAST\n`;
+const data = (options: string) => `36 25 254:1 / /srv/data rw,relatime shared:1 - ext4 /dev/vdb ${options}\n`;
+const local = (address: string) =>
+  `  +-- 192.0.2.0/24 2 0 2\n     |-- ${address}\n        /32 host LOCAL\n     |-- 192.0.2.255\n        /32 link BROADCAST\n`;
+const startTableMonitor = () => new KernelTableMonitor(recorder, join(root, 'tables.json'), root);
+const untilKept = (entry: string) =>
+  expect.poll(() => readFileSync(join(root, 'tables.json'), 'utf8')).toContain(entry);
+
+test("changed mounts and addresses are recorded, and those of logins, containers and IPv6's privacy are not", async () => {
   write('self/mountinfo', data('rw'));
   write('net/fib_trie', local('192.0.2.11'));
   write('net/if_inet6', '');
-  const monitor = new KernelTableMonitor(recorder, root);
+  const monitor = startTableMonitor();
   monitor.poll(0);
   write(
     'self/mountinfo',
@@ -53,6 +57,24 @@ fe800000000000000000000000000001 03 40 20 80    veth0\n`,
     'the address 192.0.2.11 was removed',
     'the address 192.0.2.12 was added',
     'the address 2001:db8::7 was added',
+  ]);
+  await untilKept('2001:db8::7');
+});
+
+test('mounts and addresses that changed while the node was down are recorded when it starts, except those that its sandbox hides', async () => {
+  write('self/mountinfo', `${data('rw')}42 25 0:52 / /home/ann/nas rw - nfs nas:/a rw\n`);
+  write('net/fib_trie', local('192.0.2.11'));
+  startTableMonitor().poll(0);
+  await untilKept('192.0.2.11');
+  write('self/mountinfo', '');
+  write('net/fib_trie', local('192.0.2.12'));
+  startTableMonitor().poll(0);
+  await untilKept('192.0.2.12');
+  startTableMonitor().poll(0);
+  expect(told).toEqual([
+    'the mount /srv/data (ext4 on /dev/vdb) was gone when the node started',
+    'the address 192.0.2.11 was gone when the node started',
+    'the address 192.0.2.12 was new when the node started',
   ]);
 });
 
@@ -96,4 +118,19 @@ test("a batch of firewall events shows its blocking rule, and the tables of Syno
     'the firewall was changed: add rule ip filter INPUT tcp dport 2380 drop (and 2 more)',
   );
   expect(firewallChangeOf(['add rule inet synod_n-aaaaaaaa_f-1 path0 drop', ...lines.slice(-1)])).toBeNull();
+});
+
+test("a firewall rule that is cut off within its comment shows none of the comment's words", () => {
+  expect(firewallChangeOf(['add rule ip filter INPUT drop comment "the PIN is 12'])?.text).toBe(
+    'the firewall was changed: add rule ip filter INPUT drop',
+  );
+});
+
+test("a mount that only the node's sandbox has made read-only is no change at the next start", async () => {
+  write('self/mountinfo', data('rw'));
+  startTableMonitor().poll(0);
+  await untilKept('/srv/data');
+  write('self/mountinfo', data('rw').replace('rw,relatime', 'ro,relatime'));
+  startTableMonitor().poll(0);
+  expect(told).toEqual([]);
 });

@@ -1,6 +1,7 @@
 /** Notices changes of the host's mounts and addresses, which nothing logs. */
 import { closeSync, openSync, readSync } from 'node:fs';
-import type { ObservedChange } from '../../shared/contract/common/observed-change.ts';
+import * as z from 'zod';
+import { jsonCodec, StateFile } from '../../storage/state-file.ts';
 import { isReadOnlyMount, parseMounts } from '../metrics/proc.ts';
 import type { FlightRecorder } from '../recorder/recorder.ts';
 
@@ -13,11 +14,17 @@ const MAX_TABLE_BYTES = 1 << 20;
 /** Logins, containers and snaps mount these all the time. */
 const ROUTINE_PATHS = /^\/(proc|sys|dev|snap|run\/[^/]+|var\/lib\/(docker|containerd|containers|kubelet))(\/|$)/;
 const ROUTINE_FILE_SYSTEMS = new Set(['overlay', 'nsfs', 'squashfs', 'autofs']);
+/** The node's sandbox hides or adds these mounts when it starts, so two runs cannot compare them. */
+const SANDBOX_MOUNTS = /^\/(home|root|tmp|var\/tmp)[/ ]|\/synod[/ ]/;
 const TEMPORARY_ADDRESS_FLAG = 1;
+
+/** Each table's entries, by its file. */
+const entriesSchema = z.record(z.string(), z.array(z.string()));
+type Entries = z.infer<typeof entriesSchema>;
 
 interface KernelTable {
   readonly file: string;
-  readonly kind: ObservedChange['kind'];
+  readonly kind: 'mount' | 'address';
   readonly parse: (text: string) => string[];
   readonly describe: (entry: string, isNew: boolean) => string;
 }
@@ -42,9 +49,14 @@ export class KernelTableMonitor {
   readonly #proc: string;
   readonly #buffer = Buffer.allocUnsafeSlow(MAX_TABLE_BYTES);
   readonly #seen = new Map<KernelTable, { readonly bytes: Buffer; atMs: number }>();
+  readonly #file: StateFile<Entries>;
+  readonly #entries: Entries;
   #dueAtMs = 0;
 
-  constructor(recorder: Pick<FlightRecorder, 'change'>, proc = '/proc') {
+  /** `keptPath` keeps the entries for the next run, which records what has changed in between. */
+  constructor(recorder: Pick<FlightRecorder, 'change'>, keptPath: string, proc = '/proc') {
+    this.#file = new StateFile(keptPath, jsonCodec(entriesSchema));
+    this.#entries = this.#file.readSync() ?? {};
     this.#recorder = recorder;
     this.#proc = proc;
   }
@@ -68,11 +80,22 @@ export class KernelTableMonitor {
       return;
     }
     this.#seen.set(table, { bytes: Buffer.from(bytes), atMs: nowMs });
-    if (seen === undefined) return;
-    const [before, after] = [new Set(table.parse(String(seen.bytes))), new Set(table.parse(String(bytes)))];
-    const withinMs = Math.round(nowMs - seen.atMs);
-    for (const entry of before.symmetricDifference(after))
-      this.#recorder.change({ kind: table.kind, text: table.describe(entry, after.has(entry)), withinMs }, withinMs);
+    const { file, kind } = table;
+    const [before, after] = [this.#entries[file], new Set(table.parse(String(bytes)))];
+    const changed = new Set(before ?? after).symmetricDifference(after);
+    for (const entry of changed) {
+      if (seen !== undefined) {
+        const withinMs = Math.round(nowMs - seen.atMs);
+        this.#recorder.change({ kind, text: table.describe(entry, after.has(entry)), withinMs }, withinMs);
+      } else if (!SANDBOX_MOUNTS.test(entry)) {
+        const state = after.has(entry) ? 'new' : 'gone';
+        this.#recorder.change({ kind, text: `the ${kind} ${entry} was ${state} when the node started` });
+      }
+    }
+    if (before !== undefined && changed.size === 0) return;
+    this.#entries[file] = [...after];
+    // A disk that rejects writes has its own alarm.
+    this.#file.write(this.#entries).catch(() => undefined);
   }
 
   /** The kernel answers from memory. The next read overwrites the result. null: there is no such table. */
@@ -99,7 +122,9 @@ function mountsIn(mountinfo: string): string[] {
     .filter(({ mountPoint, fileSystem }) => !ROUTINE_PATHS.test(mountPoint) && !ROUTINE_FILE_SYSTEMS.has(fileSystem))
     .map((mount) => {
       const device = mount.source.startsWith('/dev/') ? ` on ${mount.source}` : '';
-      return `${mount.mountPoint} (${mount.fileSystem}${device}${isReadOnlyMount(mount) ? ', read-only' : ''})`;
+      // The first option is the mount's own "ro" or "rw", which the node's sandbox sets.
+      const isReadOnly = isReadOnlyMount({ ...mount, options: mount.options.slice(1) });
+      return `${mount.mountPoint} (${mount.fileSystem}${device}${isReadOnly ? ', read-only' : ''})`;
     });
 }
 

@@ -6,10 +6,10 @@ const SHOWN_RULES = 2;
 /** The tables of Synod's faults are left out, because the audit log has them. */
 const RULE_EVENT = /^(add|create|insert|replace|delete) (table|chain|rule|set|map|element) \w+ (?!synod_)/;
 
-/** Without its counters, and without its comment, in which people write anything. */
+/** Without its counters, and without its comment, in which people write anything. The line may be cut off. */
 export function shortFirewallRule(line: string): string {
   const rule = line
-    .replace(/ (-m comment )?(--)?comment ("([^"\\]|\\.)*"|\S+)| \/\*.*\*\/| counter( packets \d+ bytes \d+)?/g, '')
+    .replace(/ (-m comment )?(--)?comment ("([^"\\]|\\.)*"?|\S+)| \/\*.*\*\/| counter( packets \d+ bytes \d+)?/g, '')
     .trim();
   return rule.length > MAX_RULE_LENGTH ? `${rule.slice(0, MAX_RULE_LENGTH)}…` : rule;
 }
