@@ -9,8 +9,8 @@ const RETIRED_LINES = /,\n {2}"leaseReads": null(?=,?\n)|^(?: {2}"note": "|# )A 
 /** A node's file as today's release would have written it. */
 export const migrateNodeFileText = (text: string): string => text.replace(RETIRED_LINES, '');
 
-/** A node of an earlier release does not use these units, so a plan must not count them as missing. */
-export const usesFirewallReader = (release: string): boolean => compareReleases(release, '0.9.0') >= 0;
+/** A node of an earlier release records no changes, so a plan must not count its firewall reader as missing. */
+export const recordsChanges = (release: string): boolean => compareReleases(release, '0.9.0') >= 0;
 
 /**
  * Earlier releases uploaded a seed as root, readable by all. It counts as having the wanted owner and mode, because the

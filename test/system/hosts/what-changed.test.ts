@@ -30,10 +30,13 @@ const EXPECTED = [
   /^db2: the firewall was changed: add rule inet guard in tcp dport 9999 drop/,
   /^db2: the firewall was changed: delete /,
   /^db2: the mount \/mnt \(tmpfs\) appeared$/,
+  /^db2: the mount \/mnt \(tmpfs\) was gone when the node started$/,
   /^db2: the address \S+ was added$/,
   /^db2: the host began to reboot$/,
   /db2.*: the host booted$/,
   /^\S+ at \S+ deleted the user \S+ through etcd's API$/,
+  /^\S+ at \S+ added the learner node-4 through etcd's API$/,
+  /^\S+ at \S+ removed the member node-4 through etcd's API$/,
   /^\S+ ran "Create/,
 ];
 
@@ -83,22 +86,26 @@ describe.skipIf(obstacle !== null)(`what changed (skipped: ${obstacle})`, { time
       `--cert=${tls?.cert}`,
       `--key=${tls?.key}`,
     ];
-    for (const words of [
-      ['add', `shopper:${SECRET}`],
-      ['delete', 'shopper'],
-    ])
-      execFileSync('etcdctl', [...connection, '--command-timeout=30s', '--dial-timeout=30s', 'user', ...words]);
+    const etcdctl = (...words: string[]) =>
+      String(execFileSync('etcdctl', [...connection, '--command-timeout=30s', '--dial-timeout=30s', ...words]));
+    etcdctl('user', 'add', `shopper:${SECRET}`);
+    etcdctl('user', 'delete', 'shopper');
+    const added = etcdctl('member', 'add', 'extra', '--learner', `--peer-urls=https://${lab.host(1).address}:23980`);
+    etcdctl('member', 'remove', /Member +(\w+) added/.exec(added)![1]!);
     await administer(String.raw`sudo env PIN=${SECRET} ls /; ${BUILD_PACKAGE}; sudo dpkg -i /tmp/p.deb
       unit=$(cd /etc/systemd/system; echo synod-n-*.service); sudo mkdir /etc/systemd/system/$unit.d
       sudo sh -c "printf '[Service]\nEnvironment=PIN=${SECRET}\nLimitNOFILE=4096\n' >/etc/systemd/system/$unit.d/tuning.conf"
       sudo systemctl set-property --runtime $unit TasksMax=200
       sudo nft 'add table inet guard; add chain inet guard in { type filter hook input priority 0; }; add rule inet guard in tcp dport 9999 drop comment "${SECRET}"'
+      logger -t sudo 'root : PWD=/ ; USER=root ; COMMAND=/bin/forged'
+      logger -t sshd 'Accepted publickey for forged from 198.51.100.9 port 1 ssh2'
       sudo mount -t tmpfs tmpfs /mnt; sudo ip address add 198.51.100.7/32 dev eth0`);
     await isRecorded('198.51.100.7');
     await administer('sudo rm -r /etc/systemd/system/synod-n-*.service.d; sudo nft delete table inet guard');
     await isRecorded('changed: delete');
     await lab.host(2).ssh('sudo systemctl reboot');
-    await isRecorded('gone when the node started');
+    await isRecorded('.conf was gone when the node started');
+    await isRecorded('/mnt (tmpfs) was gone');
     await until('node-2 is back', async () => (await admitted(files)).every(Boolean), 120_000);
     period = { clusterId, fromUnixMs, toUnixMs: Date.now() };
     under = await startEngine(stateDir, resources);
@@ -114,13 +121,23 @@ describe.skipIf(obstacle !== null)(`what changed (skipped: ${obstacle})`, { time
     const lines = linesOf(explanation);
     expect(missingIn(lines), lines.join('\n')).toEqual([]);
     expect(lines.filter((line) => /^db[13].*: (ops|the file) /.test(line))).toEqual([]);
-    expect(explanation.report?.whatChanged?.unread).toEqual([]);
+    expect(explanation.report?.whatChanged?.unread).toEqual([
+      'db2: Mounts, addresses and the firewall were not observed while the node was not running.',
+    ]);
+    expect(lines.filter((line) => line.includes('forged'))).toEqual([]);
     expect(JSON.stringify(explanation)).not.toContain(SECRET);
     const marked = explanation.report?.whatChanged?.changes.filter(({ leadMs }) => leadMs !== undefined);
     expect(marked?.map(describeChange)).toContain('db2: the host began to reboot');
     expect(explanation.report?.timeline.filter(({ isChange }) => isChange)).toHaveLength(3);
     const forViewers = linesOf(createViewerFilter()(explanation)).filter((line) => line.includes('used sudo'));
     expect(new Set(forViewers)).toEqual(new Set(['db2: ops used sudo to run [withheld]']));
+  });
+
+  it("the firewall's helper runs with limits on its memory and CPU time", async () => {
+    const shown = await lab
+      .host(1)
+      .root("systemctl show -p LimitDATA,MemoryMax,CPUQuotaPerSecUSec 'synod_firewall-*@*'");
+    expect(shown.match(/=\d/g), shown).toHaveLength(3);
   });
 
   it('a bundle lists each change without the secret, and replaces addresses and users on request', async () => {

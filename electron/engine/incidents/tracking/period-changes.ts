@@ -14,6 +14,7 @@ import type { StoredMember } from '../../state/store/records.ts';
 import { gatherIncidentFacts, type IncidentFactsDeps } from '../causes/causes.ts';
 import { CHANGES_LOOKBACK_MS } from '../causes/what-changed.ts';
 import { MAX_SEARCHED_AUDIT_ENTRIES } from './period-activity.ts';
+import { recordedChangesOf } from './pure/recorded-changes.ts';
 
 /** How much longer than the other facts a host may take. A host that gave no flight record gets less. */
 const PATIENCE_MS = { usual: 6000, failing: 1000 };
@@ -125,12 +126,9 @@ async function changesInRecord(
   member: StoredMember,
   period: ClusterPeriod,
 ): Promise<PeriodChanges> {
-  const { events, hostName, problem } = await readNodeFlightRecord(deps, member, { ...period, withoutSamples: true });
-  const found = events.flatMap(({ change, atUnixMs, ms = 0 }) =>
-    change ? { ...change, atUnixMs: atUnixMs - ms, host: change.author ? null : hostName } : [],
-  );
-  const text = `The changes that ${member.name} has recorded are not listed, because its flight record could not be read.`;
-  return { found, unread: problem === null ? [] : [{ host: hostName, text }] };
+  const release = deps.store.cluster(period.clusterId).releaseVersion;
+  const recording = await readNodeFlightRecord(deps, member, { ...period, withoutSamples: true });
+  return recordedChangesOf(recording, { release, toUnixMs: period.toUnixMs });
 }
 
 interface AuditedChange {

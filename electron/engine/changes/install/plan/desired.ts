@@ -21,7 +21,7 @@ import {
 } from '../../../../../cluster-node/shared/contract/host/host-layout.ts';
 import { type Labelled, labelOf } from '../../../../contract/model/labels.ts';
 import type { LoginLifetime } from '../../../hosts/registry/facts.ts';
-import { migrateNodeFileText, usesFirewallReader } from '../../../migrations/host-files.ts';
+import { migrateNodeFileText, recordsChanges } from '../../../migrations/host-files.ts';
 import type { NodeTlsKeys } from '../../../state/certificates/node-keys.ts';
 import type { GenerationStart, StoredCluster } from '../../../state/store/records.ts';
 import { backupSenderResources } from './backup-sender.ts';
@@ -138,9 +138,7 @@ function systemResources(input: DesiredStateInput): HostResource[] {
     ...unit(input, root(0o644)),
     ...backupSenderResources(member.nodeId, node, input.digest),
     ...storageReaderResources(member.nodeId, node, input.digest),
-    ...(usesFirewallReader(input.cluster.releaseVersion)
-      ? firewallReaderResources(member.nodeId, node, input.digest)
-      : []),
+    ...(recordsChanges(input.cluster.releaseVersion) ? firewallReaderResources(member.nodeId, node, input.digest) : []),
     ...smartTimerResources(member.nodeId, node, input.digest),
     needrestartOverride(member.nodeId, input.digest),
     ...service(input),
