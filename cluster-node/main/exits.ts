@@ -1,7 +1,7 @@
 /** Maps errors to exits. After a transient error the node is restarted; after a permanent error it stays down. */
 import { AdminSocketError } from '../server/admin/admin-socket.ts';
 import type { InvariantError } from '../shared/basics/invariant.ts';
-import { type NodeExitCode, nodeExitCodes } from '../shared/contract/common/exit-codes.ts';
+import { exitReasonOf, type NodeExitCode, nodeExitCodes } from '../shared/contract/common/exit-codes.ts';
 import { ListenError } from '../server/net/listen.ts';
 import type { ConfigError } from '../server/startup/load-config.ts';
 import { KeyUnreadableError } from '../server/startup/node-certificates.ts';
@@ -17,11 +17,24 @@ import {
 } from '../storage/errors.ts';
 import { SupersededError } from '../storage/superseded.ts';
 import { isPermissionDenied, systemErrorOf } from '../shared/contract/common/system-error.ts';
+import { systemErrorLineOf, toErrorLine } from '../shared/contract/common/last-error.ts';
+import type { NodeExitDetails } from '../shared/contract/common/error-kinds.ts';
 
 export interface NodeExitStatus {
   readonly code: NodeExitCode;
   /** The last line of the node's log. */
   readonly text: string;
+  /** Where the error occurred. A failed read or write does not name its file. */
+  readonly place?: string;
+}
+
+/** The message of any other error is left to the log, because it might quote data. */
+export function exitDetailsOf({ code, text, place }: NodeExitStatus, error: unknown): NodeExitDetails {
+  return {
+    exitReason: exitReasonOf({ code, signal: null }),
+    systemError: systemErrorOf(error),
+    lastError: systemErrorLineOf(error, place) ?? toErrorLine(text),
+  };
 }
 
 export function exitForConfigError(error: ConfigError): NodeExitCode {

@@ -5,6 +5,7 @@
  */
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { NodeExitDetails } from '../shared/contract/common/error-kinds.ts';
 import type { RecorderSampler } from '../monitoring/recorder/sampler.ts';
 import type { PaxosCoreInput } from '../paxos/interface.ts';
 import { adminHandlers } from '../server/admin/admin-handlers.ts';
@@ -47,6 +48,7 @@ import { MemoryMonitor } from '../server/telemetry/memory-monitor.ts';
 import { briefNodeSample } from '../server/telemetry/sample.ts';
 import { VoterMemory } from '../server/telemetry/voter-memory.ts';
 import { JitWarmUp } from '../server/warm-up/warm-up.ts';
+import { formatExitNotice } from '../services/alerts/exit-notice.ts';
 import { NodeAlerts } from '../services/alerts/node-alerts.ts';
 import { VERSION } from '../shared/basics/version.ts';
 import type { BriefNodeSample } from '../shared/contract/calls/sample.ts';
@@ -367,7 +369,13 @@ export class SynodNode {
     clearTimeout(lastWord);
     this.#parts.recorder.finalRevision = this.#state.machine.revision;
     await archiveTail?.();
+    this.announceExit({ exitReason: 'stopped' });
     await this.close();
+  }
+
+  /** Tells the peers why the process ends. It may exit as soon as this returns. */
+  announceExit(exit: NodeExitDetails): void {
+    this.#links.sendLastCall({ alerts: formatExitNotice(exit) });
   }
 
   /** Closes everything at once. */

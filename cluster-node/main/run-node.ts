@@ -4,15 +4,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { setNativeCrc32 } from '../shared/basics/digest.ts';
 import { setInvariantHandler } from '../shared/basics/invariant.ts';
-import { exitReasonOf, type NodeExitCode, nodeExitCodes } from '../shared/contract/common/exit-codes.ts';
+import { type NodeExitCode, nodeExitCodes } from '../shared/contract/common/exit-codes.ts';
+import type { NodeExitDetails } from '../shared/contract/common/error-kinds.ts';
 import { nodeLayout } from '../shared/contract/host/host-layout.ts';
 import { DowntimeFault } from '../programs/supervisor/downtime.ts';
 import { diskErrorExitsPathOf, recordDiskErrorExit } from '../monitoring/recorder/disk-exits.ts';
 import { InjectedDiskError } from '../storage/disk-gate.ts';
 import { downtimeFaultPathOf } from '../programs/supervisor/downtime-note.ts';
+import type { SynodNode } from './node.ts';
 import { startNode } from './start-node.ts';
 import {
   type NodeExitStatus,
+  exitDetailsOf,
   exitForConfigError,
   exitForDiskError,
   exitForStartError,
@@ -24,7 +27,7 @@ import { ConfigError, type LoadedNodeConfig, loadNodeConfig } from '../server/st
 import { warmUpElections } from '../server/startup/rehearsal.ts';
 import { serviceManagerOf } from '../server/process/service-manager.ts';
 import { VERSION } from '../shared/basics/version.ts';
-import { type SystemError, systemErrorOf } from '../shared/contract/common/system-error.ts';
+import { announceFailedStart } from '../services/alerts/fallback-channel.ts';
 import type { FatalLogLine } from '../programs/supervisor/fatal-line.ts';
 
 /** The warm-up is delayed so that the real election and waiting clients go first. */
@@ -45,21 +48,31 @@ export async function runNode(configPath: string): Promise<number> {
     loaded = loadNodeConfig(configPath);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    logger.fatal(
-      { exitCode: exitForConfigError(error), systemError: systemErrorOf(error) } satisfies FatalLogLine,
-      error.message,
-    );
-    return exitForConfigError(error);
+    const exitCode = exitForConfigError(error);
+    const { systemError, lastError } = exitDetailsOf({ code: exitCode, text: error.message }, error);
+    logger.fatal({ exitCode, systemError, lastError } satisfies FatalLogLine, error.message);
+    return exitCode;
   }
   const { config, self } = loaded;
   const nodeLogger = logger.child({ nodeId: config.nodeId, node: self.name });
-  let systemError: SystemError | undefined;
-  const end = (code: NodeExitCode, error: unknown, message: string): never => {
-    systemError = systemErrorOf(error);
-    nodeLogger.fatal({ exitCode: code, systemError, err: error }, message);
-    process.exit(code);
+  let fatalExit: NodeExitDetails | undefined;
+  let running: SynodNode | undefined;
+  const logExit = (status: NodeExitStatus, error: unknown): NodeExitDetails => {
+    fatalExit = exitDetailsOf(status, error);
+    const { systemError, lastError } = fatalExit;
+    nodeLogger.fatal({ exitCode: status.code, systemError, lastError, err: error }, status.text);
+    return fatalExit;
   };
-  const endWith = ({ code, text }: NodeExitStatus, error: unknown) => end(code, error, text);
+  const endWith = (status: NodeExitStatus, error: unknown): never => {
+    const exit = logExit(status, error);
+    try {
+      // The peers could not tell an injected failure from a real one.
+      if (!(error instanceof InjectedDiskError)) running?.announceExit(exit);
+    } finally {
+      process.exit(status.code);
+    }
+  };
+  const end = (code: NodeExitCode, error: unknown, text: string) => endWith({ code, text }, error);
   setInvariantHandler((error) => endWith(exitForInvariantError(error), error));
   process.on('uncaughtException', (error) =>
     end(nodeExitCodes.crashed, error, 'the node hit a bug and is stopping as a precaution'),
@@ -79,19 +92,17 @@ export async function runNode(configPath: string): Promise<number> {
   });
   const hooks = {
     downtime,
-    fatalError: () => systemError,
+    fatalExit: () => fatalExit,
     logger: nodeLogger,
     onProgress: (text: string) => {
       doing = text;
     },
     onTicked: () => serviceManager.alive(performance.now()),
     onDiskFailed: (error: unknown) => {
-      const exit = exitForDiskError(loaded.dataDir, error);
-      const exitReason = exitReasonOf({ code: exit.code, signal: null });
+      const exit = { ...exitForDiskError(loaded.dataDir, error), place: loaded.dataDir };
       if (!(error instanceof InjectedDiskError))
         recordDiskErrorExit(diskErrorExitsPathOf(loaded.firstStartPath), {
-          exitReason,
-          systemError: systemErrorOf(error),
+          ...exitDetailsOf(exit, error),
           atUnixMs: Date.now(),
         });
       return endWith(exit, error);
@@ -111,10 +122,15 @@ export async function runNode(configPath: string): Promise<number> {
   const starting = downtime
     .waitOut(hooks.onProgress)
     .then(() => startNode(loaded, hooks))
-    .catch((error: unknown) => endWith(exitForStartError(loaded.dataDir, error), error));
+    .catch(async (error: unknown) => {
+      const status = { ...exitForStartError(loaded.dataDir, error), place: loaded.dataDir };
+      await announceFailedStart(loaded, logExit(status, error));
+      process.exit(status.code);
+    });
   // An interrupted start leaves no more behind than a crash does, and the next start handles that.
   const node = await Promise.race([starting, stopAsked.then(() => null)]);
   if (node !== null) {
+    running = node;
     tuneV8Compilers();
     serviceManager.ready();
     void downtime.crashWhenDue();

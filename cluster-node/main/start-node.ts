@@ -47,7 +47,7 @@ import { type EntryDamagedError, isNoSpaceError, LogClosedError } from '../stora
 import { deletePartialSnapshots, newestSnapshotSlot, openSnapshotStore } from '../storage/snapshot-store.ts';
 import { openNodeStorage, type NodeStorageOptions } from '../storage/storage.ts';
 import { markDataSuperseded, checkDataNotSuperseded, SupersededError } from '../storage/superseded.ts';
-import type { SystemError } from '../shared/contract/common/system-error.ts';
+import type { NodeErrorDetails } from '../shared/contract/common/error-kinds.ts';
 
 const FETCH_AGAIN_MS = 1000;
 /** The check is delayed so that the election, waiting clients and a snapshot fetch go first. */
@@ -71,7 +71,7 @@ export interface NodeProcessHooks {
   /** Called at every tick that the core has processed. */
   readonly onTicked: () => void;
   /** The error that the process is ending with. */
-  readonly fatalError?: () => SystemError | undefined;
+  readonly fatalExit?: () => NodeErrorDetails | undefined;
   readonly downtime: NodeComponents['downtime'] & { readonly wasInjected: boolean };
 }
 
@@ -119,7 +119,7 @@ async function start(loaded: LoadedNodeConfig, hooks: NodeProcessHooks, periodic
   let storage = await openNodeStorage({ ...folder, snapshotSlot: await newestSnapshotSlot(dataDir) });
   const recorder = new FlightRecorder({ dataDir, logger });
   await recorder.begin(await readExitFile(exitFileBeside(firstStartPath)));
-  process.once('exit', (exitCode) => recorder.end(exitCode, hooks.fatalError?.()));
+  process.once('exit', (exitCode) => recorder.end(exitCode, hooks.fatalExit?.()));
   let doing = '';
   const progress = (text: string) => {
     doing = text;

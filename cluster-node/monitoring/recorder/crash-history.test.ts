@@ -40,11 +40,20 @@ test.each([
 });
 
 test.each([
-  ['KILL KILL KILL', { count: 3, withinMs: 20_000, last: 'was killed by SIGKILL while it was starting' }],
+  [
+    'KILL KILL SEGV',
+    { count: 3, withinMs: 20_000, last: 'crashed with SIGSEGV while it was starting', lastError: 'SIGSEGV' },
+  ],
   ['KILL KILL', undefined],
   ['0 KILL KILL', undefined],
-  ['requested ABRT 1 KILL', { count: 3, withinMs: 20_000, last: 'was killed by SIGKILL while it was starting' }],
-  ['0 TERM 0 0 requested', { count: 3, withinMs: 20_000, last: 'was stopped while it was starting' }],
+  [
+    'requested ABRT 1 KILL',
+    { count: 3, withinMs: 20_000, last: 'was killed by SIGKILL while it was starting', lastError: 'SIGKILL' },
+  ],
+  [
+    '0 TERM 0 0 requested',
+    { count: 3, withinMs: 20_000, last: 'was stopped while it was starting', lastError: 'SIGTERM' },
+  ],
   ['KILL 3 3 3 3', undefined],
   ['requested requested requested requested', undefined],
 ])('the exit statuses "%s" are a crash loop only from three crashes on', async (statuses, loop) => {
@@ -75,4 +84,17 @@ test.each([
     await history.noteStart({ way: 'killed', text: 'was killed', agoMs: 200 }, { wasInjected: false });
   }
   expect(history?.repeated()?.count).toBe(count);
+});
+
+test.each([
+  ['0 TRAP TRAP', 'SIGTRAP'],
+  ['0 3', 'exit status 3'],
+  ['0', undefined],
+  ['requested', undefined],
+])('a node that returns after the exits "%s" reports the error %s', async (statuses, lastError) => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'crashes-'));
+  for (const status of statuses.split(' ')) appendToExitFile(join(dataDir, 'exits'), { atUnixMs: 0, status });
+  const history = new CrashHistory({ dataDir, firstStartPath: join(dataDir, 'born.json') }, () => 60_000);
+  await history.noteStart({ way: 'stopped', text: '', agoMs: 200 }, { wasInjected: false });
+  expect(history.lastExit()?.lastError).toBe(lastError);
 });

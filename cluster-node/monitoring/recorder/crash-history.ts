@@ -6,9 +6,9 @@ import { isCrash, type NodeRunEnd } from '../../shared/contract/calls/recording.
 import type { RepeatedCrashes } from '../../shared/contract/calls/sample.ts';
 import { nodeExitCodes } from '../../shared/contract/common/exit-codes.ts';
 import { jsonCodec, StateFile } from '../../storage/state-file.ts';
-import { type ExitFileEntry, readExitFile, exitFileBeside } from './exit-log.ts';
+import { type ExitFileEntry, readExitFile, exitFileBeside, signalOf } from './exit-log.ts';
 import { recorderFolder } from './format.ts';
-import { describeExitCode } from './last-run.ts';
+import { describeExitCode, describeSignal } from './last-run.ts';
 
 /** This many crashes within the window are a crash loop. */
 const REPEATED_CRASHES = 3;
@@ -25,6 +25,7 @@ export class CrashHistory {
   readonly #clock: () => number;
   #crashes: Crashes = [];
   #lastCrash: { fromUnixMs: number; toUnixMs: number } | undefined;
+  #lastExit: { lastError: string; backAtUnixMs: number } | undefined;
 
   constructor(
     { dataDir, firstStartPath }: { readonly dataDir: string; readonly firstStartPath: string },
@@ -45,6 +46,8 @@ export class CrashHistory {
     const now = this.#clock();
     if (lastRun && isCrash(lastRun) && !wasInjected)
       this.#lastCrash = { fromUnixMs: Math.round(now - performance.now() - lastRun.agoMs), toUnixMs: now };
+    const lastError = wasInjected ? undefined : lastErrorOf(lastRun, exits);
+    if (lastError !== undefined) this.#lastExit = { lastError, backAtUnixMs: now };
     const all = wasInjected ? stored : withNewCrashes(stored, { lastRun, exits, now });
     this.#crashes = all.filter(({ atUnixMs }) => atUnixMs <= now && now - atUnixMs <= WINDOW_MS);
     // A write error is ignored here: a disk that rejects writes has its own alarm.
@@ -58,6 +61,11 @@ export class CrashHistory {
     return this.#clock() - (this.#lastCrash?.toUnixMs ?? 0) <= MIN_QUIET_MS ? this.#lastCrash : undefined;
   }
 
+  /** Why the node was down. undefined: it has not just returned from an error. */
+  lastExit() {
+    return this.#clock() - (this.#lastExit?.backAtUnixMs ?? 0) <= MIN_QUIET_MS ? this.#lastExit : undefined;
+  }
+
   /** undefined: the node is not in a crash loop. */
   repeated(): RepeatedCrashes | undefined {
     const [first, last, count] = [this.#crashes[0], this.#crashes.at(-1), this.#crashes.length];
@@ -66,8 +74,15 @@ export class CrashHistory {
       .slice(-REPEATED_CRASHES)
       .map(({ atUnixMs }, at, all) => atUnixMs - (all[at - 1]?.atUnixMs ?? atUnixMs));
     const isOver = Math.abs(this.#clock() - last.atUnixMs) > Math.max(MIN_QUIET_MS, 2 * Math.max(...intervals));
-    return isOver ? undefined : { count, withinMs: last.atUnixMs - first.atUnixMs, last: last.text };
+    if (isOver) return undefined;
+    return { count, withinMs: last.atUnixMs - first.atUnixMs, last: last.text, lastError: this.#lastExit?.lastError };
   }
+}
+
+/** The flight record has the error of a run that could write to it. For the others, only the signal or code is known. */
+function lastErrorOf(lastRun: NodeRunEnd | undefined, exits: readonly ExitFileEntry[]): string | undefined {
+  const exit = exits.findLast(({ status }) => !['', '0', 'requested'].includes(status));
+  return lastRun?.lastError ?? (exit && (signalOf(exit) ?? `exit status ${exit.status}`));
 }
 
 function withNewCrashes(
@@ -75,9 +90,9 @@ function withNewCrashes(
   { lastRun, exits, now }: { lastRun: NodeRunEnd | undefined; exits: readonly ExitFileEntry[]; now: number },
 ): Crashes {
   const [ofServing, ...ofStarts] = exits;
-  const whileStarting = ofStarts.flatMap(({ atUnixMs, status }) => {
-    const text = describeStartCrash(status);
-    return text === null ? [] : { atUnixMs, text: `${text} while it was starting` };
+  const whileStarting = ofStarts.flatMap((exit) => {
+    const text = describeStartCrash(exit);
+    return text === null ? [] : { atUnixMs: exit.atUnixMs, text: `${text} while it was starting` };
   });
   if (ofServing !== undefined && whileStarting.length > 0) {
     // The flight record's last run may be one of those starts.
@@ -95,9 +110,10 @@ function withNewCrashes(
  * example because its port is in use, names the obstacle in its exit code, and is healthy as soon as the obstacle is
  * gone.
  */
-function describeStartCrash(status: string): string | null {
-  if (/^[A-Z]/.test(status)) return `was killed by SIG${status}`;
+function describeStartCrash(exit: ExitFileEntry): string | null {
+  const signal = signalOf(exit);
+  if (signal !== null) return describeSignal(signal);
   // A watchdog may send SIGTERM, after which the node exits with 0.
-  const code = [nodeExitCodes.stopped, nodeExitCodes.crashed].find((one) => String(one) === status);
+  const code = [nodeExitCodes.stopped, nodeExitCodes.crashed].find((one) => String(one) === exit.status);
   return code === undefined ? null : describeExitCode(code);
 }

@@ -5,15 +5,12 @@
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import { jsonCodec, StateFile } from '../../storage/state-file.ts';
-import { exitReasonSchema } from '../../shared/contract/common/exit-codes.ts';
+import { nodeExitDetailsSchema } from '../../shared/contract/common/error-kinds.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
-import { systemErrorSchema } from '../../shared/contract/common/system-error.ts';
 import { replaceFileSync } from '../../storage/files.ts';
 
 const KEPT_EXITS = 20;
-const exitsSchema = z.array(
-  z.object({ exitReason: exitReasonSchema, systemError: systemErrorSchema, atUnixMs: z.number() }),
-);
+const exitsSchema = z.array(nodeExitDetailsSchema.extend({ atUnixMs: z.number() }));
 type Exits = z.infer<typeof exitsSchema>;
 
 export const diskErrorExitsPathOf = (firstStartPath: string) => join(dirname(firstStartPath), nodeLayout.diskExits);

@@ -14,6 +14,9 @@ export interface ExitFileEntry {
   readonly status: string;
 }
 
+/** Such as "SIGKILL". null: no signal ended the process, or an operator asked for it. */
+export const signalOf = ({ status }: ExitFileEntry) => (/^[A-Z]/.test(status) ? `SIG${status}` : null);
+
 export const exitFileBeside = (path: string) => join(dirname(path), nodeLayout.exits);
 
 /** Never throws. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withKillTime } from './last-run.ts';
+import { withExitSignal } from './last-run.ts';
 
 test.each([
   ['KILL', 2000],
@@ -10,5 +10,18 @@ test.each([
     { atUnixMs: 58_000, status },
     { atUnixMs: 59_000, status: 'KILL' },
   ];
-  expect(withKillTime({ way: 'killed', text: '', agoMs: 40_000 }, exits, 60_000).existedMsAgo).toBe(existedMsAgo);
+  expect(withExitSignal({ way: 'killed', text: '', agoMs: 40_000 }, exits, 60_000).existedMsAgo).toBe(existedMsAgo);
+});
+
+test.each([
+  ['SEGV', 20_000, { way: 'failed', exitReason: 'fatalSignal', text: 'crashed with SIGSEGV', lastError: 'SIGSEGV' }],
+  ['ABRT', 21_000, { way: 'failed', exitReason: 'fatalSignal' }],
+  ['ABRT', 50_000, { way: 'killed', existedMsAgo: 10_000 }],
+  ['HUP', 20_000, { way: 'killed', lastError: 'SIGHUP' }],
+])('after a last line at 20 s, the signal %s at %i ms ends a run as %j', (status, atUnixMs, end) => {
+  const exits = [
+    { atUnixMs: 19_000, status: '0' },
+    { atUnixMs, status },
+  ];
+  expect(withExitSignal({ way: 'killed', text: '', agoMs: 40_000 }, exits, 60_000)).toMatchObject(end);
 });

@@ -3,9 +3,14 @@
  * kernel's counters.
  */
 import { FULL_HEAP_RATIO } from '../../shared/contract/common/conditions.ts';
-import { type ExitReason, exitReasonOf, nodeExitCodes } from '../../shared/contract/common/exit-codes.ts';
+import {
+  type ExitReason,
+  exitReasonOf,
+  isFatalSignal,
+  nodeExitCodes,
+} from '../../shared/contract/common/exit-codes.ts';
 import type { NodeRunEnd } from '../../shared/contract/calls/recording.ts';
-import type { ExitFileEntry } from './exit-log.ts';
+import { type ExitFileEntry, signalOf } from './exit-log.ts';
 import { type RecorderTimestamp, recorderTimestampNow } from './format.ts';
 import { readOomKillCount } from './host-figures.ts';
 import { parseEventLine, FlightRecordFiles, parseSampleLine } from './record-files.ts';
@@ -16,6 +21,10 @@ import { parseEventLine, FlightRecordFiles, parseSampleLine } from './record-fil
  */
 const OOM_WITHIN_MS = 300_000;
 const LAST_LINES = 20;
+/** The exit file has whole seconds. */
+const EXIT_TIME_STEP_MS = 1000;
+/** A running node records a line each second. */
+const MAX_CRASH_DELAY_MS = 5000;
 
 /** The answer holds only if the process of that run is gone. null: there is no record. Throws the system's error. */
 export async function readLastNodeRunEnd(
@@ -42,6 +51,7 @@ export async function readLastNodeRunEnd(
       text: run.text,
       exitReason: exitReasonOf({ code: run.exitCode, signal: null }),
       systemError: run.systemError,
+      lastError: run.lastError,
       agoMs,
     };
   if (run?.kind === 'runEnded')
@@ -59,11 +69,24 @@ export async function readLastNodeRunEnd(
   return { way: 'killed', text: 'was killed', agoMs };
 }
 
-/** Adds when a signal ended a run that recorded no exit. `exits`: those since the node last served. */
-export function withKillTime(end: NodeRunEnd, [exit]: readonly ExitFileEntry[], nowUnixMs: number): NodeRunEnd {
-  const isKill = end.way === 'killed' && exit !== undefined && /^([A-Z]|requested$)/.test(exit.status);
-  return isKill ? { ...end, existedMsAgo: Math.max(0, nowUnixMs - exit.atUnixMs) } : end;
+/** Adds which signal ended a run that recorded no exit, and when. `exits`: those since the node last served. */
+export function withExitSignal(end: NodeRunEnd, exits: readonly ExitFileEntry[], nowUnixMs: number): NodeRunEnd {
+  const lastLineUnixMs = nowUnixMs - end.agoMs;
+  // The run may be a start that followed an orderly stop.
+  const exit = exits.find(({ atUnixMs, status }) => status !== '0' && atUnixMs >= lastLineUnixMs - EXIT_TIME_STEP_MS);
+  if (end.way !== 'killed' || exit === undefined) return end;
+  const [signal, existedMsAgo] = [signalOf(exit), Math.max(0, nowUnixMs - exit.atUnixMs)];
+  if (signal === null) return exit.status === 'requested' ? { ...end, existedMsAgo } : end;
+  // systemd's watchdog sends SIGABRT to a frozen process.
+  const isOfWatchdog = signal === 'SIGABRT' && exit.atUnixMs - lastLineUnixMs > MAX_CRASH_DELAY_MS;
+  return isFatalSignal(signal) && !isOfWatchdog
+    ? { way: 'failed', text: describeSignal(signal), exitReason: 'fatalSignal', lastError: signal, agoMs: end.agoMs }
+    : { ...end, lastError: signal, existedMsAgo };
 }
+
+/** Returns a phrase to follow the node's name. */
+export const describeSignal = (signal: string) =>
+  `${isFatalSignal(signal) ? 'crashed with' : 'was killed by'} ${signal}`;
 
 /** Returns a phrase to follow the node's name. */
 export function describeExitCode(exitCode: number): string {
@@ -74,7 +97,7 @@ export function describeExitCode(exitCode: number): string {
 
 /** Returns a phrase to follow the node's name. */
 export function describeExitReason(exitReason: ExitReason): string {
-  return `exited with an error (${spaced(exitReason)})`;
+  return exitReason === 'fatalSignal' ? 'crashed' : `exited with an error (${spaced(exitReason)})`;
 }
 
 const spaced = (name: string) => name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);

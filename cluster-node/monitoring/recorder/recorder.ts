@@ -18,7 +18,7 @@ import {
   type ClientTraffic,
 } from '../../shared/contract/clients/traffic.ts';
 import type { ObservedChange } from '../../shared/contract/common/observed-change.ts';
-import type { SystemError } from '../../shared/contract/common/system-error.ts';
+import type { NodeErrorDetails } from '../../shared/contract/common/error-kinds.ts';
 import { createTransitionCounter } from '../../shared/migrations/sample-transitions.ts';
 import { AnomalyDetector, hasAnomalyTransition } from '../../shared/judgement/anomalies.ts';
 import { AnomalyDetailSaver, MINUTES_SAVED_BEFORE_ANOMALY } from './detail-keeper.ts';
@@ -33,7 +33,7 @@ import {
   type RecorderTrack,
 } from './format.ts';
 import { HostMetricsReader, readOomKillCount } from './host-figures.ts';
-import { describeExitCode, readLastNodeRunEnd, withKillTime } from './last-run.ts';
+import { describeExitCode, readLastNodeRunEnd, withExitSignal } from './last-run.ts';
 import { type FlightRecordLine, FlightRecordFiles, parsePackedSample } from './record-files.ts';
 import { SampleRollups } from './rollups.ts';
 import { RecorderTrackWriter } from './track-writer.ts';
@@ -99,7 +99,7 @@ export class FlightRecorder {
     const oomKills = readOomKillCount();
     const now = this.#now();
     const ended = await readLastNodeRunEnd(this.#dataDir, { now, oomKills }).catch(() => null);
-    const lastRun = ended && withKillTime(ended, exits, now.unixMs);
+    const lastRun = ended && withExitSignal(ended, exits, now.unixMs);
     await this.#resume().catch((err: unknown) => this.#logger.warn({ err }, 'the flight record cannot be read'));
     this.lastRun = lastRun ?? undefined;
     const text = lastRun === null ? 'starts' : `starts again after it ${lastRun.text}`;
@@ -151,12 +151,13 @@ export class FlightRecorder {
   }
 
   /** For the `exit` event of the process. */
-  end(exitCode: number, systemError?: SystemError): void {
+  end(exitCode: number, { systemError, lastError }: NodeErrorDetails = {}): void {
     this.#add('events', {
       kind: 'runEnded',
       text: describeExitCode(exitCode),
       exitCode,
       systemError,
+      lastError,
       revision: this.finalRevision,
     } satisfies NewRecorderEvent);
     for (const track of Object.values(this.#tracks)) track.writeAtExit();

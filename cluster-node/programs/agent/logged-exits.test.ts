@@ -83,3 +83,61 @@ test('a node whose later starts fail for another reason is reported with both re
     failedStart: { exitReason: 'diskReadOnly', agoMs: 20_000 },
   });
 });
+
+const ofUnit = (text: string) => `synod-n.service: ${text}`;
+const mainExit = (how: string) => ofUnit(`Main process exited, ${how}`);
+const inOrder = (lines: readonly string[]) => Object.fromEntries(lines.map((line, at) => [101 + at / 100, line]));
+const crashByV8 = [
+  'Starting synod-n.service...',
+  '{"level":30,"msg":"starting"}',
+  '#',
+  '# Fatal error in , line 0',
+  '# Check failed: 12 == (*__errno_location ()).',
+  '#FailureMessage Object: 0x7ffd1a2b',
+  '----- Native stack trace -----',
+  ' 1: 0x10d5a11  [node]',
+  'a line after the trace',
+  mainExit('code=killed, status=5/TRAP'),
+  ofUnit("Failed with result 'signal'."),
+];
+const endedWith = (way: NodeRunEnd['way'], lines: readonly string[]) => ended(way, inOrder(lines));
+
+test.for(['killed', 'stopped'] as const)(
+  'a crash after a run that was %s has the signal and the fatal lines',
+  (way) => {
+    expect(endedWith(way, crashByV8)).toEqual({
+      way: 'failed',
+      text: 'crashed',
+      exitReason: 'fatalSignal',
+      lastError: 'SIGTRAP: Fatal error in , line 0; Check failed: 12 == (*__errno_location ()).',
+      agoMs: 60_000,
+    });
+  },
+);
+
+test('a start that systemd cannot set up has its status and its reason', () => {
+  const reason = 'Failed to set up mount namespacing: /srv/gone: No such file or directory';
+  const lines = ['Starting synod-n.service...', ofUnit(reason), mainExit('code=exited, status=226/NAMESPACE')];
+  expect(endedWith('stopped', lines).lastError).toBe(`exit status 226/NAMESPACE: ${reason}`);
+});
+
+test("the watchdog's SIGABRT is no crash", () => {
+  const lines = [ofUnit('Watchdog timeout (limit 30s)!'), mainExit('code=killed, status=6/ABRT')];
+  const last = lastExitInLog(lines.map((line) => ({ position: '', atUnixMs: 1, level: 0, line })));
+  expect(last).toMatchObject({ exitReason: 'watchdog', lastError: 'Watchdog timeout (limit 30s)!' });
+});
+
+test('an abort with a full heap stays a lack of memory, and gets its fatal line', () => {
+  const lines = ['<--- Last few GCs --->', '[1:0x2] 9 ms: Mark-Compact', 'FATAL ERROR: Reached heap limit'];
+  expect(endedWith('outOfMemory', [...lines, mainExit('code=killed, status=6/ABRT')])).toEqual({
+    way: 'outOfMemory',
+    text: '',
+    lastError: 'SIGABRT: FATAL ERROR: Reached heap limit',
+    agoMs: 60_000,
+  });
+});
+
+test("the supervisor's line says how a process ended that could log nothing", () => {
+  const exit = { exitReason: 'fatalSignal', lastError: 'SIGSEGV' };
+  expect(ended('stopped', { 101: JSON.stringify({ name: 'supervisor', exit }) })).toMatchObject(exit);
+});

@@ -2,48 +2,48 @@
  * Finds exit reasons in a node's log and at its service manager. The flight record lacks them if the disk accepted no
  * writes, or if a start failed before the recorder ran.
  */
-import { type ExitReason, exitReasonOf } from '../../shared/contract/common/exit-codes.ts';
+import type { NodeExitDetails } from '../../shared/contract/common/error-kinds.ts';
+import type { ExitReason } from '../../shared/contract/common/exit-codes.ts';
 import type { ProcessLogEntry } from '../../shared/contract/calls/log-page.ts';
 import type { NodeRunEnd } from '../../shared/contract/calls/recording.ts';
 import { describeExitReason } from '../../monitoring/recorder/last-run.ts';
-import { exitReasonInJournalLine, startStageInJournalLine } from './unit-status.ts';
-import type { SystemError } from '../../shared/contract/common/system-error.ts';
-import { parseFatalLogLine } from '../supervisor/fatal-line.ts';
+import { exitInJournalLine, startStageInJournalLine } from './unit-status.ts';
+import { exitInLogLine } from '../supervisor/fatal-line.ts';
 
 /** A start that fails this soon after a stop is a restart that went wrong. */
 const RESTART_MS = 5000;
 /** These reasons say only that something failed, so a later exit may be more specific. */
 const VAGUE: ReadonlySet<ExitReason> = new Set(['crashed', 'unknown', 'startLimit']);
 
-export interface ExitLogEntry {
-  readonly exitReason: ExitReason;
-  readonly systemError?: SystemError | undefined;
+export interface ExitLogEntry extends NodeExitDetails {
   readonly atUnixMs: number;
 }
 
 /** The exits with an error, oldest first. A start that timed out is dated at its beginning, because it hung since then. */
 export function errorExitsInLog(entries: readonly ProcessLogEntry[]): ExitLogEntry[] {
   let startingSinceUnixMs: number | null = null;
+  let output: string[] = [];
+  let before: NodeExitDetails | null = null;
   return entries.flatMap(({ line, atUnixMs: loggedAtUnixMs }) => {
     const stage = startStageInJournalLine(line);
     if (stage !== null) startingSinceUnixMs = stage === 'starting' ? loggedAtUnixMs : null;
-    const own = parseFatalLogLine(line);
-    const exitReason = line.startsWith('{')
-      ? own && exitReasonOf({ code: own.exitCode, signal: null })
-      : exitReasonInJournalLine(line);
-    const atUnixMs = (exitReason === 'timeout' ? startingSinceUnixMs : null) ?? loggedAtUnixMs;
-    return exitReason === null || atUnixMs === null ? [] : { exitReason, systemError: own?.systemError, atUnixMs };
+    if (stage !== null) before = null;
+    const isOwn = line.startsWith('{');
+    const found = isOwn ? exitInLogLine(line) : exitInJournalLine(line, output);
+    if (isOwn || stage !== null || found !== null) output = [];
+    else output.push(line);
+    if (found === null) return [];
+    // systemd logs an exit again, with less detail. Its watchdog ends a node with a signal that looks like a crash.
+    const isRepeat = !isOwn && (before?.exitReason === found.exitReason || before?.exitReason === 'watchdog');
+    const exit = (isRepeat && before) || found;
+    before = exit;
+    const atUnixMs = (exit.exitReason === 'timeout' ? startingSinceUnixMs : null) ?? loggedAtUnixMs;
+    return atUnixMs === null ? [] : { ...exit, atUnixMs };
   });
 }
 
-/** The newest exit. systemd logs it after the node's own line, which contains the system error. */
 export function lastExitInLog(entries: readonly ProcessLogEntry[]): ExitLogEntry | undefined {
-  const [last, before] = errorExitsInLog(entries)
-    .filter(({ exitReason }) => exitReason !== 'signal')
-    .reverse();
-  return last && !last.systemError && before?.exitReason === last.exitReason
-    ? { ...last, systemError: before.systemError }
-    : last;
+  return errorExitsInLog(entries).findLast(({ exitReason }) => exitReason !== 'signal');
 }
 
 interface Times {
@@ -71,8 +71,10 @@ function withFirstExit(end: NodeRunEnd, exits: readonly ExitLogEntry[], { atUnix
   const fromUnixMs = atUnixMs - agoMs;
   const within = exits.filter((exit) => exit.exitReason !== 'stopped' && exit.exitReason !== 'signal');
   const first = within.find((exit) => exit.atUnixMs >= fromUnixMs && exit.atUnixMs <= atUnixMs);
-  if (first === undefined || (way === 'failed' && !VAGUE.has(end.exitReason ?? 'unknown'))) return end;
-  const { exitReason, systemError } =
+  // The log has the runtime's last words, which the record of a crash lacks.
+  const isKnown = way === 'failed' && !VAGUE.has(end.exitReason ?? 'unknown') && end.exitReason !== 'fatalSignal';
+  if (first === undefined || isKnown) return end;
+  const { exitReason, systemError, lastError } =
     within.find(
       (exit) => exit.atUnixMs >= first.atUnixMs && exit.atUnixMs <= atUnixMs && !VAGUE.has(exit.exitReason),
     ) ?? first;
@@ -81,12 +83,15 @@ function withFirstExit(end: NodeRunEnd, exits: readonly ExitLogEntry[], { atUnix
   const wasKilledFirst = exits.some(
     (exit) => exit.exitReason === 'signal' && exit.atUnixMs >= fromUnixMs && exit.atUnixMs < first.atUnixMs,
   );
+  // The runtime aborts when its heap is full.
+  if (way === 'outOfMemory' && exitReason === 'fatalSignal' && !wasKilledFirst) return { ...end, lastError };
   const hadEndedBefore =
     (way === 'killed' && wasKilledFirst) ||
+    (end.exitReason === 'fatalSignal' && exitReason !== 'fatalSignal' && exitReason !== 'watchdog') ||
     way === 'outOfMemory' ||
     (way === 'stopped' && first.atUnixMs - fromUnixMs > RESTART_MS) ||
     (way === 'hostRestarted' && first.atUnixMs > bootUnixMs);
   return hadEndedBefore
-    ? { ...end, failedStart: { exitReason, systemError, agoMs: atUnixMs - first.atUnixMs } }
-    : { way: 'failed', text: describeExitReason(exitReason), exitReason, systemError, agoMs };
+    ? { ...end, failedStart: { exitReason, systemError, lastError, agoMs: atUnixMs - first.atUnixMs } }
+    : { way: 'failed', text: describeExitReason(exitReason), exitReason, systemError, lastError, agoMs };
 }

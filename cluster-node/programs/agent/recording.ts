@@ -13,7 +13,7 @@ import type {
 import { readDiskErrorExits } from '../../monitoring/recorder/disk-exits.ts';
 import { RecorderFileCache } from '../../monitoring/recorder/file-cache.ts';
 import { recorderFolder } from '../../monitoring/recorder/format.ts';
-import { readLastNodeRunEnd, withKillTime } from '../../monitoring/recorder/last-run.ts';
+import { readLastNodeRunEnd, withExitSignal } from '../../monitoring/recorder/last-run.ts';
 import { readFlightRecord } from '../../monitoring/recorder/read.ts';
 import { FlightRecordFiles } from '../../monitoring/recorder/record-files.ts';
 import { summarizeFlightRecord } from '../../monitoring/recorder/survey.ts';
@@ -94,14 +94,17 @@ async function readPage(folder: NodeFolder, request: FlightRecordRequest): Promi
 
 /** null: the run's process is still alive, or the flight record does not say. */
 async function endOfNewestRun(folder: NodeFolder): Promise<NodeRunEnd | null> {
-  const { state, pid, exitReason, systemError } = await nodeServiceOf(folder).state();
+  const { state, pid, exitReason, systemError, lastError } = await nodeServiceOf(folder).state();
   const lastRun = state === 'unknown' ? null : await readLastNodeRunEnd(folder.dataDir);
   // A process that is younger than the last line is a new run that has not recorded its start yet.
   const hasEnded = lastRun !== null && (pid === null || ageMs(pid) < lastRun.agoMs);
   if (!hasEnded) return null;
   const atUnixMs = Date.now();
-  const end = withKillTime(lastRun, await readExitFile(exitFileBeside(folder.downtimePath)), atUnixMs);
-  return withLog(folder, end, { atUnixMs, known: exitReason ? [{ exitReason, systemError, atUnixMs }] : [] });
+  const end = withExitSignal(lastRun, await readExitFile(exitFileBeside(folder.downtimePath)), atUnixMs);
+  return withLog(folder, end, {
+    atUnixMs,
+    known: exitReason ? [{ exitReason, systemError, lastError, atUnixMs }] : [],
+  });
 }
 
 /** `known`: exits that the service manager reports. */

@@ -63,9 +63,11 @@ async function askIfThere<C extends SupervisorCall>(folder: SupervisedNodeFolder
 async function serviceState(folder: SupervisedNodeFolder, timeoutMs = agentTimeoutsMs.answer): Promise<ServiceState> {
   try {
     const status = await askIfThere(folder, 'status', timeoutMs);
-    if (status?.triedAfter?.systemError && (await probeAdminSocket(folder))?.starting !== null) {
-      const reason = `the node ${describeExitReason(status.triedAfter.exitReason)}`;
-      return stateOfStatus(folder, { ...status, ...status.triedAfter, state: 'restarting', node: null, reason });
+    const before = status?.triedAfter;
+    const mayRecur = before?.systemError !== undefined || before?.exitReason === 'fatalSignal';
+    if (status && before && mayRecur && (await probeAdminSocket(folder))?.starting !== null) {
+      const reason = `the node ${describeExitReason(before.exitReason)}`;
+      return stateOfStatus(folder, { ...status, ...before, state: 'restarting', node: null, reason });
     }
     return status ? stateOfStatus(folder, status) : await stateWithoutSupervisor(folder);
   } catch (error) {
@@ -75,8 +77,8 @@ async function serviceState(folder: SupervisedNodeFolder, timeoutMs = agentTimeo
 
 function stateOfStatus(folder: SupervisedNodeFolder, status: SupervisorStatus): ServiceState {
   const state = status.state === 'stopping' ? (status.node ? 'running' : 'stopped') : status.state;
-  const { restarts, reason, exitReason, systemError } = status;
-  return { nodeId: folder.nodeId, state, pid: status.node?.pid ?? null, restarts, reason, exitReason, systemError };
+  const { restarts, reason, exitReason, systemError, lastError, node } = status;
+  return { nodeId: folder.nodeId, state, pid: node?.pid ?? null, restarts, reason, exitReason, systemError, lastError };
 }
 
 async function stateWithoutSupervisor(folder: SupervisedNodeFolder): Promise<ServiceState> {

@@ -47,8 +47,8 @@ const ASK_NODE_INTERVAL_MS = 100;
 /** systemd may have given up on a unit whose process does not exit, for example on a hanging disk. */
 const ASK_OF_RUNNING_INTERVAL_MS = 10_000;
 const REASON_LINES = 5;
-/** Enough journal lines to find an exit behind the first lines of the next run. */
-const EXIT_LINES = 30;
+/** Enough journal lines to find an exit and its stack trace behind the first lines of the next run. */
+const EXIT_LINES = 100;
 const FAILURE_LINES = 12;
 
 export function systemdService(folder: SystemdNodeFolder): NodeService {
@@ -130,14 +130,16 @@ async function tailOf(
 async function whyDown(folder: SystemdNodeFolder, status: SystemdUnitStatus): Promise<Partial<ServiceState>> {
   const entries = await tailOf(folder, status);
   const exit = lastExitInLog(entries);
-  const forMemory = status.exitReason === 'signal' ? await endForMemory(folder) : null;
+  const forMemory = status.signal === undefined ? null : await endForMemory(folder);
+  const logged = exit?.exitReason === status.exitReason ? exit : undefined;
   return {
     ...forMemory,
     reason: [
       (forMemory ?? status).reason,
       ...entries.slice(-REASON_LINES).map(({ line }) => logLineMessage(line)),
     ].join('\n'),
-    systemError: exit?.exitReason === status.exitReason ? exit?.systemError : undefined,
+    systemError: logged?.systemError,
+    lastError: logged?.lastError ?? status.signal,
   };
 }
 
@@ -161,13 +163,14 @@ async function whyTriedAgain(folder: SystemdNodeFolder, status: SystemdUnitStatu
   const exit = lastExitInLog(await tailOf(folder, status));
   if (exit === undefined || exit.exitReason === 'stopped' || Date.now() - exit.atUnixMs > MAX_RESTART_ATTEMPT_MS)
     return {};
-  const { exitReason, systemError } = exit;
+  const { exitReason, systemError, lastError } = exit;
   return {
     state: 'restarting',
     pid: null,
     reason: `the node ${describeExitReason(exitReason)}`,
     exitReason,
     systemError,
+    lastError,
   };
 }
 

@@ -84,9 +84,17 @@ it('empty or incomplete systemctl output is an error, not a stopped node', () =>
 it.each([
   [{ Result: 'exit-code', ExecMainCode: 1, ExecMainStatus: 5 }, 'dataRefused'],
   [{ Result: 'exit-code', ExecMainCode: 1, ExecMainStatus: 226 }, 'notStarted'],
-  [{ Result: 'signal', ExecMainCode: 2, ExecMainStatus: 5 }, 'signal'],
+  [{ Result: 'signal', ExecMainCode: 2, ExecMainStatus: 9 }, 'signal'],
+  [{ Result: 'signal', ExecMainCode: 2, ExecMainStatus: 5 }, 'fatalSignal'],
+  [{ Result: 'core-dump', ExecMainCode: 3, ExecMainStatus: 31 }, 'fatalSignal'],
+  [{ Result: 'watchdog', ExecMainCode: 2, ExecMainStatus: 6 }, 'watchdog'],
   [{ Result: 'oom-kill' }, 'outOfMemory'],
   [{ Result: 'something-new' }, 'unknown'],
 ])('a failed unit with %j has the exit reason %s', (change, exitReason) => {
   expect(state({ ActiveState: 'failed', SubState: 'failed', MainPID: 0, ...change }).exitReason).toBe(exitReason);
+});
+
+it('calls an exit by a fatal signal a crash, and passes the signal on', () => {
+  const crashed = state({ ActiveState: 'failed', SubState: 'failed', Result: 'signal', ExecMainStatus: 11 });
+  expect(crashed).toMatchObject({ reason: 'the node crashed with SIGSEGV', lastError: 'SIGSEGV' });
 });

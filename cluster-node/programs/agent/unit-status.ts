@@ -1,7 +1,14 @@
 /** Parses systemd's status of a node's unit and describes it in words. Pure. */
 import { constants } from 'node:os';
-import { type ExitReason, exitReasonOf, noRestartExitCodes } from '../../shared/contract/common/exit-codes.ts';
+import {
+  type ExitReason,
+  exitReasonOf,
+  isFatalSignal,
+  noRestartExitCodes,
+} from '../../shared/contract/common/exit-codes.ts';
+import type { NodeExitDetails } from '../../shared/contract/common/error-kinds.ts';
 import type { ServiceState } from '../../shared/contract/calls/sample.ts';
+import { describeFatalOutput } from '../supervisor/fatal-line.ts';
 import { describeExit, describeNoRestartReason } from '../supervisor/restart-policy.ts';
 import { callFailedError } from '../supervisor/socket-call.ts';
 
@@ -28,6 +35,8 @@ export interface SystemdUnitStatus {
   /** Why the node is not running, or what it is doing while it starts. */
   readonly reason: string | null;
   readonly exitReason: ExitReason | undefined;
+  /** The signal that ended the process, unless systemd sent it. */
+  readonly signal: string | undefined;
   /** Identifies one run of the unit; empty before the first. */
   readonly invocation: string;
 }
@@ -43,13 +52,14 @@ export function parseSystemdUnitStatus(text: string): SystemdUnitStatus {
     throw callFailedError('failed', `systemctl did not report the state of the unit: '${text.slice(0, 200)}'`);
   const state = stateOf(of);
   const mainPid = Number(of('MainPID')) || null;
-  const [exitReason, why] = state === 'failed' || state === 'restarting' ? whyDown(of) : [];
+  const [exitReason, why, signal] = state === 'failed' || state === 'restarting' ? whyDown(of) : [];
   return {
     state,
     mainPid: state === 'restarting' ? null : mainPid,
     restarts: Number(of('NRestarts')) || 0,
     reason: why ?? (state === 'starting' ? of('StatusText') || null : null),
     exitReason,
+    signal,
     invocation: of('InvocationID'),
   };
 }
@@ -81,7 +91,7 @@ function stateOf(of: Shown): SystemdUnitStatus['state'] {
   }
 }
 
-type Down = readonly [ExitReason, why: string];
+type Down = readonly [ExitReason, why: string, signal?: string];
 
 /** Keyed by the unit's `Result`, for ends without an exit code or signal of the node. */
 const byResult: Readonly<Record<string, Down>> = {
@@ -98,18 +108,29 @@ function whyDown(of: Shown): Down {
   const [result, status] = [of('Result'), Number(of('ExecMainStatus'))];
   if (result === 'success') return whyExited(0);
   if (result === 'exit-code') return whyExited(Number(of('ExecMainCode')) === 1 ? status : null);
-  if (result === 'signal' || result === 'core-dump')
-    return ['signal', describeExit({ code: null, signal: signalName(status) })];
+  if (result === 'signal' || result === 'core-dump') {
+    const exit = { code: null, signal: signalName(status) };
+    return [exitReasonOf(exit), describeExit(exit), exit.signal];
+  }
   return byResult[result] ?? ['unknown', `systemd says: ${result || 'nothing'}`];
 }
 
-/** Reads one of systemd's own lines in the unit's journal. null: the line reports no exit with an error. */
-export function exitReasonInJournalLine(line: string): ExitReason | null {
-  const code = /: Main process exited, code=exited, status=(\d+)/.exec(line)?.[1];
-  if (code !== undefined) return whyExited(Number(code))[0];
-  if (/: Watchdog timeout /.test(line)) return 'watchdog';
-  if (/: Failed with result 'signal'/.test(line)) return 'signal';
-  return byResult[/: Failed with result '([\w-]+)'/.exec(line)?.[1] ?? '']?.[0] ?? null;
+/**
+ * Reads one of systemd's own lines in the unit's journal. `output`: the lines of that run before it. null: the line
+ * reports no exit with an error.
+ */
+export function exitInJournalLine(line: string, output: readonly string[]): NodeExitDetails | null {
+  const exit = (exitReason: ExitReason, status: string, lines = output) => ({
+    exitReason,
+    lastError: describeFatalOutput(status, lines) || undefined,
+  });
+  const [, how, code, name] = /: Main process exited, code=(\w+), status=(\d+)(?:\/([A-Z_]+))?/.exec(line) ?? [];
+  if (how === 'exited') return exit(whyExited(Number(code))[0], `exit status ${code}${name ? `/${name}` : ''}`);
+  if (isFatalSignal(`SIG${name}`)) return exit('fatalSignal', `SIG${name}`);
+  if (/: Watchdog timeout /.test(line)) return exit('watchdog', '', [line]);
+  if (/: Failed with result 'signal'/.test(line)) return { exitReason: 'signal' };
+  const [exitReason] = byResult[/: Failed with result '([\w-]+)'/.exec(line)?.[1] ?? ''] ?? [];
+  return exitReason === undefined ? null : exit(exitReason, '');
 }
 
 /** null: the line is not one with which systemd begins or completes a start. */
@@ -144,7 +165,7 @@ const bySystemdCode: Readonly<Record<number, string>> = {
 };
 
 export function serviceStateOf(nodeId: string, unit: string, status: SystemdUnitStatus): ServiceState {
-  const { restarts, mainPid: pid, reason, exitReason } = status;
+  const { restarts, mainPid: pid, reason, exitReason, signal: lastError } = status;
   switch (status.state) {
     case 'absent':
       return { nodeId, state: 'stopped', pid: null, restarts, reason: `systemd has no unit ${unit}` };
@@ -152,6 +173,6 @@ export function serviceStateOf(nodeId: string, unit: string, status: SystemdUnit
     case 'stopping':
       return { nodeId, state: pid === null ? 'restarting' : 'running', pid, restarts, reason };
     default:
-      return { nodeId, state: status.state, pid, restarts, reason, exitReason };
+      return { nodeId, state: status.state, pid, restarts, reason, exitReason, lastError };
   }
 }

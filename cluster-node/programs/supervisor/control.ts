@@ -7,6 +7,8 @@ import { exitReasonSchema } from '../../shared/contract/common/exit-codes.ts';
 import { processIdentitySchema } from './process-identity.ts';
 import { CallFailedError, callSocket } from './socket-call.ts';
 import { systemErrorSchema } from '../../shared/contract/common/system-error.ts';
+import { lastErrorSchema } from '../../shared/contract/common/last-error.ts';
+import { nodeExitDetailsSchema } from '../../shared/contract/common/error-kinds.ts';
 
 /**
  * Longest path of a unix socket in bytes: sun_path holds 108 on Linux and 104 on macOS with the terminating zero
@@ -29,8 +31,9 @@ export const supervisorStatusSchema = z.object({
   reason: z.string().nullable(),
   exitReason: exitReasonSchema.optional(),
   systemError: systemErrorSchema,
+  lastError: lastErrorSchema,
   /** The previous exit. Set only if the process has just started and earlier processes exited right after starting. */
-  triedAfter: z.object({ exitReason: exitReasonSchema, systemError: systemErrorSchema }).optional(),
+  triedAfter: nodeExitDetailsSchema.optional(),
 });
 export type SupervisorStatus = z.infer<typeof supervisorStatusSchema>;
 

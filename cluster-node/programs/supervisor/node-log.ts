@@ -6,6 +6,7 @@
 import { closeSync, constants, mkdirSync, openSync, readSync, statSync, writeSync } from 'node:fs';
 import { copyFile, rename, rm, stat, truncate } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import type { NodeExitDetails } from '../../shared/contract/common/error-kinds.ts';
 import { nullIfMissing } from '../../storage/errors.ts';
 
 export interface LogRotationLimits {
@@ -32,8 +33,11 @@ export function openLogFile(path: string): number | null {
   }
 }
 
+/** `exit`: why the node's process has ended, for post-mortems. */
+export type SupervisorMessage = string | { readonly msg: string; readonly exit: NodeExitDetails | undefined };
+
 /** Appends one of the supervisor's own lines, in the same JSON shape as the node's lines. A full disk loses it silently. */
-export function appendSupervisorLine(path: string, level: 'info' | 'warn' | 'error', msg: string): void {
+export function appendSupervisorLine(path: string, level: 'info' | 'warn' | 'error', message: SupervisorMessage): void {
   const fd = openLogFile(path);
   if (fd === null) return;
   try {
@@ -41,7 +45,7 @@ export function appendSupervisorLine(path: string, level: 'info' | 'warn' | 'err
       level: { info: 30, warn: 40, error: 50 }[level],
       time: new Date().toISOString(),
       name: 'supervisor',
-      msg,
+      ...(typeof message === 'string' ? { msg: message } : message),
     };
     writeSync(fd, `${JSON.stringify(line)}\n`);
   } catch {
@@ -59,11 +63,11 @@ export function logFileSize(path: string): number {
   }
 }
 
-/** The last lines written after `offset`, at most `lines` of them and out of at most the last 8 KiB. */
+/** The last lines written after `offset`, at most `lines` of them and out of at most the last 64 KiB. */
 export function lastLogLinesSince(path: string, offset: number, lines: number): string[] {
   const size = logFileSize(path);
   // A log that was rotated meanwhile is shorter than the offset; then all of it is newer.
-  const from = Math.max(size < offset ? 0 : offset, size - 8192);
+  const from = Math.max(size < offset ? 0 : offset, size - 65_536);
   const buffer = Buffer.alloc(Math.max(0, size - from));
   try {
     const fd = openSync(path, 'r');

@@ -7,13 +7,21 @@ import type { ChildProcess } from 'node:child_process';
 import { closeSync } from 'node:fs';
 import { join } from 'node:path';
 import { exitReasonOf } from '../../shared/contract/common/exit-codes.ts';
+import { toErrorLine } from '../../shared/contract/common/last-error.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { appendToExitFile } from '../../monitoring/recorder/exit-log.ts';
 import { readOomKillCount } from '../../monitoring/recorder/host-figures.ts';
 import type { SupervisorStatus } from './control.ts';
 import { readDowntimeFaultSync } from './downtime-note.ts';
 import { launchRelease, nodeProcessArguments, readLaunchConfig } from './launch.ts';
-import { appendSupervisorLine, lastLogLinesSince, logLineMessage, logFileSize, openLogFile } from './node-log.ts';
+import {
+  appendSupervisorLine,
+  lastLogLinesSince,
+  logLineMessage,
+  logFileSize,
+  openLogFile,
+  type SupervisorMessage,
+} from './node-log.ts';
 import { identifyProcess, isSameProcessAlive, type ProcessIdentity, signalProcess } from './process-identity.ts';
 import {
   decideRestart,
@@ -25,7 +33,7 @@ import {
 } from './restart-policy.ts';
 import { removePidFile, writePidFile } from './run-records.ts';
 import { callFailedError } from './socket-call.ts';
-import { parseFatalLogLine } from './fatal-line.ts';
+import { describeFatalOutput, exitInLogLine } from './fatal-line.ts';
 
 /** Polling interval for an adopted node, which is not a child of this process. */
 const ADOPTED_POLL_MS = 100;
@@ -34,6 +42,8 @@ const OOM_POLL_MS = 60_000;
 /** Time from SIGTERM to SIGKILL. A leader needs far less than this to hand over and sync. */
 const STOP_GRACE_MS = 10_000;
 const REASON_LINES = 5;
+/** Enough to reach the lines before a stack trace. */
+const OUTPUT_LINES = 300;
 /** Temporary reasons why a process could not be started: out of memory, processes or file descriptors. */
 const passingCodes: ReadonlySet<unknown> = new Set(['EAGAIN', 'ENOMEM', 'EMFILE', 'ENFILE']);
 
@@ -210,23 +220,23 @@ export class NodeProcessManager {
       return;
     }
     const livedMs = performance.now() - life.startedAtMs;
-    const lastLines = lastLogLinesSince(this.#logPath, life.logOffset, REASON_LINES);
+    const lastLines = lastLogLinesSince(this.#logPath, life.logOffset, OUTPUT_LINES);
     const fault = readDowntimeFaultSync(join(this.#nodeDir, nodeLayout.downtime));
-    const decision = decideRestart(this.#fastExits, {
-      ...exit,
-      livedMs,
-      onRequest: life.endRequested || fault?.node.pid === life.identity.pid,
-    });
+    const onRequest = life.endRequested || fault?.node.pid === life.identity.pid;
+    const decision = decideRestart(this.#fastExits, { ...exit, livedMs, onRequest });
+    const own = lastLines.map(exitInLogLine).findLast(Boolean);
+    const how = onRequest ? null : (exit.signal ?? (exit.code ? `exit status ${exit.code}` : null));
     this.#exit = {
       exitReason: exit.isOutOfMemory ? 'outOfMemory' : exitReasonOf(exit),
-      systemError: lastLines.map(parseFatalLogLine).findLast(Boolean)?.systemError,
+      systemError: own?.systemError,
+      lastError: own?.lastError ?? (how === null ? undefined : describeFatalOutput(how, lastLines)),
     };
-    this.#carryOut(decision, lastLines.map(logLineMessage));
+    this.#carryOut(decision, lastLines.slice(-REASON_LINES).map(logLineMessage));
   }
 
   #failToStart(error: Error): void {
     if (this.#state === 'stopping') return;
-    this.#exit = { exitReason: 'notStarted' };
+    this.#exit = { exitReason: 'notStarted', lastError: toErrorLine(error.message) };
     const why = `the node cannot be started: ${error.message}`;
     if (!passingCodes.has((error as NodeJS.ErrnoException).code)) this.#fail(why);
     else this.#carryOut(restartAfterFastExit(this.#fastExits + 1, why), []);
@@ -241,7 +251,7 @@ export class NodeProcessManager {
     this.#fastExits = decision.fastExits;
     this.#isFailing = decision.isFailing;
     this.#restarts += 1;
-    this.#say(decision.isFailing ? 'error' : 'warn', `${decision.why}; starting it in ${decision.afterMs} ms`);
+    this.#sayWithExit(decision.isFailing ? 'error' : 'warn', `${decision.why}; starting it in ${decision.afterMs} ms`);
     if (decision.afterMs === 0) {
       this.start();
       return;
@@ -266,7 +276,13 @@ export class NodeProcessManager {
     this.#life = null;
     this.#state = 'failed';
     this.#reason = reason;
-    this.#say('error', `left down: ${reason}`);
+    this.#sayWithExit('error', `left down: ${reason}`);
+  }
+
+  /** Nothing is known about the exit of an adopted node. */
+  #sayWithExit(level: 'warn' | 'error', msg: string): void {
+    const isKnown = this.#exit?.exitReason !== 'unknown' || this.#exit.lastError !== undefined;
+    this.#say(level, { msg, exit: isKnown ? this.#exit : undefined });
   }
 
   #cancelPause(): void {
@@ -274,7 +290,7 @@ export class NodeProcessManager {
     this.#pause = null;
   }
 
-  #say(level: 'info' | 'warn' | 'error', message: string): void {
+  #say(level: 'info' | 'warn' | 'error', message: SupervisorMessage): void {
     appendSupervisorLine(this.#logPath, level, message);
   }
 }

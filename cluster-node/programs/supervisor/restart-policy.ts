@@ -5,7 +5,12 @@
  * restart cannot help is left down.
  */
 import { formatDuration } from '../../shared/contract/common/wording.ts';
-import { exitReasonOf, nodeExitCodes, noRestartExitCodes } from '../../shared/contract/common/exit-codes.ts';
+import {
+  exitReasonOf,
+  isFatalSignal,
+  nodeExitCodes,
+  noRestartExitCodes,
+} from '../../shared/contract/common/exit-codes.ts';
 
 /** A run shorter than this counts as a fast exit. */
 const FAST_EXIT_MS = 10_000;
@@ -62,7 +67,8 @@ export function restartAfterFastExit(inARow: number, why: string): RestartDecisi
 
 export function describeExit(exit: Pick<NodeExit, 'code' | 'signal' | 'isOutOfMemory'>): string {
   if (exit.isOutOfMemory) return 'the node died when the kernel killed a process for lack of memory';
-  if (exit.signal !== null) return `the node was terminated by ${exit.signal}`;
+  if (exit.signal !== null)
+    return `the node ${isFatalSignal(exit.signal) ? 'crashed with' : 'was terminated by'} ${exit.signal}`;
   if (exit.code === null) return 'the node exited for an unknown reason';
   // The exit code's name says what is wrong even if a full disk lost the log.
   const name = exitReasonOf(exit);

@@ -16,7 +16,7 @@ test.for([
   const { alarms, disk } = started();
   expect(disk.isFull).toBe(false);
   disk.onStalled(true, Object.assign(new Error(code), { code }));
-  expect([disk.isFull, alarms.list()]).toMatchObject([isFull, [{ kind }]]);
+  expect([disk.isFull, alarms.list()]).toMatchObject([isFull, [{ kind, lastError: `${code} (/data)` }]]);
   disk.onStalled(false, null);
   expect([disk.isFull, alarms.list()]).toEqual([false, []]);
 });

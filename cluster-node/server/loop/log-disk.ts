@@ -1,5 +1,6 @@
 /** Whether the disk under the log keeps up: a full or slow disk limits what this node may accept. */
 import type { Logger } from 'pino';
+import { systemErrorLineOf } from '../../shared/contract/common/last-error.ts';
 import { isOutOfDescriptorsError } from '../../storage/errors.ts';
 import type { NodeStorage } from '../../storage/storage.ts';
 import type { AlarmRegistry } from '../events/alarms.ts';
@@ -41,9 +42,10 @@ export class LogDiskMonitor {
       alarms.clear({ kind: 'outOfDescriptors', text: 'a file descriptor is available for the log again' });
       return alarms.clear({ kind: 'diskFull', text: `there is free space for the log in ${dataDir} again` });
     }
-    if (!this.isFull) return alarms.raise(outOfDescriptors);
+    const lastError = systemErrorLineOf(error, dataDir);
+    if (!this.isFull) return alarms.raise({ ...outOfDescriptors, lastError });
     logger.error({ err: error }, `no space left for the log in ${dataDir}`);
     const text = `no space left for the log in ${dataDir}: this node votes for nothing until space is available; free some space`;
-    alarms.raise({ kind: 'diskFull', text });
+    alarms.raise({ kind: 'diskFull', text, lastError });
   }
 }

@@ -68,7 +68,12 @@ export interface PeerLinksDeps {
   readonly onBackupConnection?: (socket: TLSSocket) => void;
 }
 
+/** Errors may alternate for as long as a link is down, so only this many are recorded. */
+const MAX_RECORDED_ERRORS = 3;
+
 export class PeerLinks {
+  /** The errors that were recorded since each link was last up. */
+  readonly #recordedErrors = new Map<MemberSlot, Set<string>>();
   readonly #pathFlaws = new RecentNetworkPathProblems();
   readonly transport: PeerTransport;
   readonly #deps: PeerLinksDeps;
@@ -122,6 +127,7 @@ export class PeerLinks {
       onInbound: (member) => check.onConnected(member),
       onPlace: (nodeId, place) => membership.isAt(nodeId, place) && this.reach(performance.now()),
       onLink: (member, isUp) => this.#onLink(member, isUp),
+      onConnectFailed: (member) => this.#onConnectFailed(member),
       onUnresolved: (member, error) => this.#onUnresolved(member, error),
       onFlaw: (memberSlot, flaw, reason) => {
         const text = `cannot connect to ${nameOf(memberSlot)}: ${reason}`;
@@ -136,6 +142,7 @@ export class PeerLinks {
     return {
       isConnected: (member: number) => this.transport.isConnected(member),
       isPortClosed: (member: number) => this.transport.isPortClosed(member),
+      lastErrorOf: (member: number) => this.transport.lastErrorOf(member),
       refusalOf: (member: number) => this.transport.refusalOf(member),
       pathFlaws: this.#pathFlaws.at(performance.now()),
     };
@@ -157,6 +164,10 @@ export class PeerLinks {
 
   sendCall(to: MemberSlot, call: MemberCall | MemberGossip): void {
     this.transport.send(to, { kind: 'memberCall', json: JSON.stringify(call) });
+  }
+
+  sendLastCall(call: MemberGossip): void {
+    this.transport.sendLast({ kind: 'memberCall', json: JSON.stringify(call) });
   }
 
   /**
@@ -234,6 +245,7 @@ export class PeerLinks {
 
   #onLink(member: MemberSlot, isUp: boolean): void {
     if (isUp) this.#pathFlaws.onConnected(member);
+    if (isUp) this.#recordedErrors.delete(member);
     const { membership, eventLog, submit } = this.#deps;
     const text = `${isUp ? 'connected to' : 'lost the connection to'} ${membership.nameOf(member)}`;
     eventLog.record({ kind: isUp ? 'peerUp' : 'peerDown', memberSlot: member, text });
@@ -243,6 +255,16 @@ export class PeerLinks {
     submit({ kind: 'link', member, up: isUp });
     if (isUp) this.#deps.check.onConnected(member);
     this.#deps.onLink?.();
+  }
+
+  #onConnectFailed(memberSlot: MemberSlot): void {
+    const { membership, recorder } = this.#deps;
+    const lastError = this.transport.lastErrorOf(memberSlot);
+    const recorded = this.#recordedErrors.getOrInsertComputed(memberSlot, () => new Set());
+    if (lastError === undefined || recorded.has(lastError) || recorded.size >= MAX_RECORDED_ERRORS) return;
+    recorded.add(lastError);
+    const text = `cannot connect to ${membership.nameOf(memberSlot)}`;
+    recorder.event({ kind: 'connectFailed', memberSlot, text, lastError });
   }
 
   #onUnresolved(memberSlot: MemberSlot, systemError: SystemError | null): void {

@@ -103,7 +103,8 @@ it('a link reports a closed port after the peer has ended the connection and sto
     link.open();
     return failure.promise.then(() => link);
   };
-  expect((await afterFailure()).isPortClosed).toBe(true);
+  const lastError = `connect ECONNREFUSED ${peer.address}:${peerPort}`;
+  expect(await afterFailure()).toMatchObject({ isPortClosed: true, lastError });
   // A link that has never been up cannot tell a closed port from a firewall that rejects it.
   expect((await afterFailure()).isPortClosed).toBe(false);
 });

@@ -30,6 +30,7 @@ import {
   type SystemError,
   systemErrorOf,
 } from '../../shared/contract/common/system-error.ts';
+import { systemErrorLineOf, toErrorLine } from '../../shared/contract/common/last-error.ts';
 
 const FIRST_RETRY_MS = 20;
 const LAST_RETRY_MS = 1000;
@@ -79,6 +80,8 @@ export class OutboundLink {
   foreignCa: string | undefined;
   /** The peer ended the last connection, and its host refuses new ones. Most firewalls make a link fall silent instead. */
   isPortClosed = false;
+  /** Why the last attempt to connect failed, with the address. undefined: it succeeded. */
+  lastError: string | undefined;
   /** The release that the last connection agreed on. */
   release: PeerRelease = 0;
   #wasEndedByPeer = false;
@@ -126,6 +129,11 @@ export class OutboundLink {
     if (!this.#isUp) return;
     this.#queue.push({ bytes: frame, isEssential, request });
     this.#dueFlush ??= setImmediate(() => this.flush());
+  }
+
+  /** Writes the frame now. What is queued stays behind, because a process that must end sends nothing else. */
+  sendLast(frame: Buffer): void {
+    if (this.#isUp) this.#socket?.write(frame);
   }
 
   flush(): void {
@@ -183,6 +191,8 @@ export class OutboundLink {
     this.#socket = socket;
     let reason = 'the connection was closed';
     let isRefusedByHost = false;
+    let systemErrorLine: string | undefined;
+    const endpoint = `${isIP(address) === 6 ? `[${address}]` : address}:${peerPort}`;
     this.#silentMs = 0;
     let unresolved: SystemError | null = isIP(address) === 0 ? { code: DNS_TIMEOUT_CODE, address } : null;
     socket.once('lookup', (error) => {
@@ -233,6 +243,7 @@ export class OutboundLink {
     socket.on('error', (error) => {
       const { code } = error as NodeJS.ErrnoException;
       reason = error.message || String(code);
+      systemErrorLine = systemErrorLineOf(error, endpoint);
       isRefusedByHost = code === 'ECONNREFUSED';
       if (socket.authorizationError) this.#tellFlaw(linkProblemOfCertificate(error), reason);
       // Found by this end, or reported by the other.
@@ -245,6 +256,7 @@ export class OutboundLink {
       if (!this.#isAtBefore) this.#noteLookup(unresolved);
       if (this.#isUp) this.#wasEndedByPeer = this.#silentMs <= SILENCE_MS;
       this.isPortClosed = isRefusedByHost && this.#wasEndedByPeer;
+      if (!this.#isUp && !this.#isAtBefore) this.lastError = systemErrorLine ?? toErrorLine(`${reason} (${endpoint})`);
       this.#onClosed(reason);
     });
   }
@@ -266,6 +278,7 @@ export class OutboundLink {
     this.#isUp = true;
     this.refusal = null;
     this.isPortClosed = false;
+    this.lastError = undefined;
     this.#options.length.onWelcome();
     this.#failures = 0;
     this.#lastFailure = '';

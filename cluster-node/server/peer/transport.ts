@@ -60,6 +60,8 @@ export interface PeerTransportOptions {
   readonly onInbound: (member: MemberSlot) => void;
   readonly onLink: (member: MemberSlot, isUp: boolean) => void;
   readonly onFlaw?: (member: MemberSlot, flaw: LinkProblem, reason: string) => void;
+  /** An attempt to connect has failed for another reason than the one before. */
+  readonly onConnectFailed?: (member: MemberSlot) => void;
   readonly onUnresolved?: (member: MemberSlot, error: SystemError | null) => void;
   /** A member with a valid certificate is in this later generation of the cluster. */
   readonly onSuperseded: (generationId: string) => void;
@@ -190,6 +192,11 @@ export class PeerTransport {
     this.#options.filter.delay(to, sent[0].length, () => this.#links.get(to)?.link.send(...sent));
   }
 
+  /** Sends a call to all connected peers before it returns. */
+  sendLast(call: MemberCallFrame): void {
+    for (const [to, { link }] of this.#links) if (!this.#options.filter.dropsTo(to)) link.sendLast(this.#frameOf(call));
+  }
+
   /** Sends now what would otherwise be sent at the end of the event loop iteration. */
   flush(): void {
     for (const { link } of this.#links.values()) link.flush();
@@ -207,6 +214,10 @@ export class PeerTransport {
 
   isPortClosed(member: MemberSlot): boolean {
     return this.#links.get(member)?.link.isPortClosed ?? false;
+  }
+
+  lastErrorOf(member: MemberSlot): string | undefined {
+    return this.#links.get(member)?.link.lastError;
   }
 
   refusalOf(memberSlot: MemberSlot): PeerRefusal | null {
@@ -297,6 +308,7 @@ export class PeerTransport {
       },
       onFailure: (reason) => {
         logger.warn({ ...where, reason }, 'cannot connect to a peer; retrying');
+        this.#options.onConnectFailed?.(peer.memberSlot);
         if (isStranger()) this.#forget(peer.memberSlot);
       },
     });

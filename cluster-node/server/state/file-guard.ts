@@ -11,6 +11,7 @@ import type { NodeStorage } from '../../storage/storage.ts';
 import type { AlarmRegistry } from '../events/alarms.ts';
 import type { ReplicatedState, SnapshotManager } from './snapshots.ts';
 import { isPermissionDenied, systemErrorOf, describeSystemError } from '../../shared/contract/common/system-error.ts';
+import { systemErrorLineOf } from '../../shared/contract/common/last-error.ts';
 
 /** Long enough for a console or a scraper to see it. */
 const NOTICE_MS = 60_000;
@@ -84,7 +85,7 @@ export class DataFileGuard {
       const systemError = systemErrorOf(error);
       if (systemError && isPermissionDenied(systemError)) {
         const text = `it has no permission to access its data (${describeSystemError(systemError)}). Restore the permissions (chown, chmod), and do not restart the node`;
-        alarms.raise({ kind: 'filesLost', text, systemError });
+        alarms.raise({ kind: 'filesLost', text, systemError, lastError: systemErrorLineOf(error) });
       } else this.#alarm(`it cannot write its state again yet: ${(error as Error).message}. Do not restart it`);
       return this.#loss.isOfState;
     }

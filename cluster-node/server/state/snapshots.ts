@@ -13,6 +13,7 @@ import {
 } from '../../shared/contract/cluster/configuration.ts';
 import type { MemberAddress } from '../../shared/contract/cluster/node-config.ts';
 import { systemErrorOf } from '../../shared/contract/common/system-error.ts';
+import { systemErrorLineOf } from '../../shared/contract/common/last-error.ts';
 import { KeyValueMachine } from '../../kv/machine.ts';
 import type { SnapshotRule } from '../../kv/snapshot-schedule.ts';
 import type { MachineSnapshot } from '../../kv/snapshot-view.ts';
@@ -268,7 +269,7 @@ export class SnapshotManager {
     const systemError = isNoSpaceError(cause) ? systemErrorOf(cause) : undefined;
     const next = systemError ? 'free some space; ' : '';
     const text = `${message}; ${next}the node retries every few seconds, and keeps the whole log until it succeeds`;
-    this.#deps.alarms.raise({ kind: 'snapshotFailed', text, systemError });
+    this.#deps.alarms.raise({ kind: 'snapshotFailed', text, systemError, lastError: systemErrorLineOf(cause) });
   }
 
   #pacedChunks(state: FixedState): AsyncIterable<Uint8Array> {

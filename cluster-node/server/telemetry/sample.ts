@@ -100,6 +100,7 @@ export interface NodeSampleSources {
   readonly watchers: number;
   readonly isConnected: (member: number) => boolean;
   readonly isPortClosed?: (member: number) => boolean;
+  readonly lastErrorOf?: (member: number) => string | undefined;
   readonly refusalOf?: (member: number) => PeerRefusal | null;
   readonly pathFlaws?: BriefNodeSample['pathFlaws'];
   readonly crashes?: { repeated(): BriefNodeSample['crashes'] };
@@ -189,7 +190,16 @@ export function briefNodeSample(sources: NodeSampleSources): BriefNodeSample {
     })),
     refusals: core.peers.flatMap(({ member }) => sources.refusalOf?.(member) ?? []),
     pathFlaws: sources.pathFlaws,
+    linkErrors: linkErrorsIn(sources),
     crashes: sources.crashes?.repeated(),
     faults: sources.faults.map(({ faultId, remainingMs, fault }) => ({ faultId, remainingMs, kind: fault.kind })),
   };
+}
+
+function linkErrorsIn({ core, lastErrorOf }: NodeSampleSources): BriefNodeSample['linkErrors'] {
+  const errors = core.peers.flatMap(({ member: memberSlot }) => {
+    const lastError = lastErrorOf?.(memberSlot);
+    return lastError === undefined ? [] : { memberSlot, lastError };
+  });
+  return errors.length === 0 ? undefined : errors;
 }

@@ -112,7 +112,12 @@ export class AlertTable {
       const audience =
         found.has(alert.key) && !isAlertSilenced(alert, input.silences) ? input.receivers : alert.audience;
       const endedAtUnixMs = found.has(alert.key) ? null : this.#endOf(alert, input);
-      this.#alerts.set(alert.key, { ...alert, audience: [...audience], endedAtUnixMs });
+      this.#alerts.set(alert.key, {
+        ...alert,
+        ...withErrorsOfReturned(alert, input.findings),
+        audience: [...audience],
+        endedAtUnixMs,
+      });
     }
     if (input.blackout) this.#addMissed(input.blackout, input);
     this.#prune(input);
@@ -307,6 +312,18 @@ export class AlertTable {
       }
     }
   }
+}
+
+/** A node that could not say why it exited says so when it returns, which is before its alert ends. */
+function withErrorsOfReturned(alert: Alert, { returned }: AlertFindings) {
+  const condition = alertConditionOf(alert);
+  const isAbout = (nodeId: string) =>
+    isOutage(condition) || (['nodeDown', 'noMargin'].includes(condition.kind) && alert.nodeIds.includes(nodeId));
+  const own = returned.filter(({ nodeId, backAtUnixMs }) => backAtUnixMs >= alert.sinceUnixMs && isAbout(nodeId));
+  return withLastErrors(
+    alert.lastErrors,
+    own.map(({ error }) => error),
+  );
 }
 
 function ownKeyOf({ key, level }: LocatedHealthProblem): string {

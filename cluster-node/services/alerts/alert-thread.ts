@@ -89,9 +89,9 @@ export class AlertThread {
     return { clusterId: cluster.clusterId, cluster: cluster.name, node: self.name, consoleUrl };
   }
 
-  #poll({ glance, lastCrash, members }: Extract<ToAlertThread, { kind: 'look' }>): void {
+  #poll({ glance, lastCrash, lastExit, members }: Extract<ToAlertThread, { kind: 'look' }>): void {
     const monotonicMs = performance.now();
-    const vitals = { ...nodeVitalsOf(glance, this.#data.electionTimeoutMs), lastCrash };
+    const vitals = { ...nodeVitalsOf(glance, this.#data.electionTimeoutMs), lastCrash, lastExit };
     const gossip = this.#alerter.poll({ monotonicMs, unixMs: Date.now(), vitals, members });
     this.#post({ kind: 'looked', gossip, status: this.#alerter.status, unheard: this.#alerter.unheard });
     // On a full disk alerts continue from memory, and the next poll tries again.

@@ -6,12 +6,14 @@
 import * as z from 'zod';
 import { isClosedIn } from '../../shared/contract/clients/standby.ts';
 import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
+import type { NodeExitDetails } from '../../shared/contract/common/error-kinds.ts';
 import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
 import { type AlertStatus, DEFAULT_ALERT_AFTER_MS } from '../../shared/contract/services/alerts.ts';
 import { type Alert, alertSchema, alertConditionOf, isAlertSilenced } from './alert.ts';
 import { findAllNodesOutage } from './blackout.ts';
 import { AlertTable, type ClockTimes } from './alert-table.ts';
 import { AlertDispatcher, type SendAlerts, type AlertSendFailure } from './dispatcher.ts';
+import { EXIT_NOTICE_FRESH_MS, parseExitNotice } from './exit-notice.ts';
 import { alertFindingsOf, type ClusterVitals } from './findings.ts';
 import { type NamedMember, type NodeVitals, type VitalsReport, vitalsReportSchema } from './report.ts';
 
@@ -52,6 +54,8 @@ export class Alerter {
     number,
     { readonly report: VitalsReport; readonly atMs: number; readonly way: VitalsChannel }
   >();
+  /** The exit notices of the members that have not reported since. */
+  readonly #exits = new Map<number, { readonly exit: NodeExitDetails; readonly atMs: number }>();
   #settings: AlertSettings = { receivers: [], silences: [] };
   #revision = 0;
   /** When each node was last in maintenance. Its alerts stay silenced until the reports from that time have expired. */
@@ -77,10 +81,13 @@ export class Alerter {
     );
   }
 
-  /** Takes what `poll` has returned on another member. */
+  /** Takes what `poll` has returned on another member, or that member's exit notice. */
   hear(from: number, gossip: string, way: VitalsChannel = 'peerLink'): void {
     const { report, alerts } = tryParseJson(gossipSchema, gossip) ?? {};
+    const exit = report ? null : parseExitNotice(gossip);
+    if (exit) this.#exits.set(from, { exit, atMs: this.#now.nowMs });
     if (report === undefined || alerts === undefined || this.#checkedAtMs === null) return;
+    this.#exits.delete(from);
     this.#heard.set(from, { report, atMs: this.#now.nowMs, way });
     if (report.ledForMs > 0)
       this.#board.retractOutage(this.#options.self, this.#now.unixMs - report.ledForMs, this.#now);
@@ -107,11 +114,16 @@ export class Alerter {
       )
       .map(([slot, { report }]) => [slot, report] as const);
     const reports = new Map<number, NodeVitals>([[self, vitals], ...peers]);
+    // A node that has been silent for long, and whose port is not closed, may be running again behind a cut.
+    const exits = [...this.#exits]
+      .filter(([slot, { atMs }]) => nowMs - atMs <= EXIT_NOTICE_FRESH_MS || vitals.closed.includes(slot))
+      .map(([slot, { exit }]) => [slot, exit] as const);
     const findings = alertFindingsOf({
       cluster,
       self,
       members,
       reports,
+      exits: new Map(exits),
       hasStoodStill: passedMs > 2 * MAX_STEP_MS,
       atUnixMs: unixMs,
     });

@@ -5,6 +5,8 @@ import { isMajority } from '../../shared/contract/cluster/configuration.ts';
 import { isStoppedByAlarm } from '../../shared/contract/common/alarms.ts';
 import { type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
 import { formatList } from '../../shared/contract/common/wording.ts';
+import type { LocatedError } from '../../shared/contract/common/last-error.ts';
+import type { NodeExitDetails } from '../../shared/contract/common/error-kinds.ts';
 import { backupAlertIn } from '../../shared/contract/services/backups.ts';
 import { adviceOnDiagnosis } from '../../shared/judgement/causes/diagnosis.ts';
 import { nodeNameLookup } from '../../shared/judgement/condition.ts';
@@ -21,6 +23,7 @@ import { networkPathConditions } from '../../shared/judgement/link-conditions.ts
 import { nodesCausingRefusals } from '../../shared/judgement/peer-refusals.ts';
 import { type HealthProblem, healthProblemsOf, healthProblemOf } from '../../shared/judgement/health-problem.ts';
 import type { Alert } from './alert.ts';
+import { absenceAfterNotice } from './exit-notice.ts';
 import type { NamedMember, NodeVitals } from './report.ts';
 
 export interface ClusterVitals {
@@ -33,6 +36,8 @@ export interface ClusterVitals {
   readonly members: readonly NamedMember[];
   /** Includes this node's own report. */
   readonly reports: ReadonlyMap<number, NodeVitals>;
+  /** Why members have exited, by their own notices. */
+  readonly exits?: ReadonlyMap<number, NodeExitDetails>;
   /** This node's process has just been stalled. */
   readonly hasStoodStill: boolean;
   readonly atUnixMs: number;
@@ -49,8 +54,16 @@ export interface LocatedHealthProblem extends HealthProblem {
   readonly news?: readonly string[];
 }
 
+/** Why a node was down, as it reports after its return. */
+export interface ReturnedNode {
+  readonly nodeId: string;
+  readonly backAtUnixMs: number;
+  readonly error: LocatedError;
+}
+
 export interface AlertFindings {
   readonly found: readonly LocatedHealthProblem[];
+  readonly returned: readonly ReturnedNode[];
   /** Clients can write, at this node or at others. */
   readonly isServed: boolean;
   /** Whether this node cannot evaluate the alert now. Such an alert keeps its state. */
@@ -80,6 +93,7 @@ export function alertFindingsOf(known: ClusterVitals): AlertFindings {
     found: healthProblemsOf(verdict, findings)
       .filter(({ kind }) => kind === 'host' || !isReportedByPeers(verdict, known))
       .flatMap((trouble) => byClient(placed(trouble, verdict, known), verdict)),
+    returned: returnedNodesIn(known),
     isServed: hasQuorum === true && verdict.level !== 'bad',
     isUnknown: (alert) =>
       isOutage(alert)
@@ -88,6 +102,13 @@ export function alertFindingsOf(known: ClusterVitals): AlertFindings {
           ? !hasQuorum || isStalled
           : alert.nodeIds.some(isUnheard) || (alert.kind === 'growth' && isGrowthUnknown),
   };
+}
+
+export function returnedNodesIn({ members, reports }: Pick<ClusterVitals, 'members' | 'reports'>): ReturnedNode[] {
+  return members.flatMap(({ memberSlot, nodeId, name }) => {
+    const { lastError: text, backAtUnixMs = 0 } = reports.get(memberSlot)?.lastExit ?? {};
+    return text === undefined ? [] : { nodeId, backAtUnixMs, error: { nodes: [name], text } };
+  });
 }
 
 /**
@@ -110,6 +131,7 @@ export function healthEvidenceFromVitals({
   self,
   members,
   reports,
+  exits,
   hasStoodStill,
   atUnixMs,
 }: ClusterVitals): HealthEvidence {
@@ -119,7 +141,8 @@ export function healthEvidenceFromVitals({
     const vitals = reports.get(memberSlot);
     // A node knows hosts only by their nodes.
     const place = { memberSlot, nodeId, name, hostId: nodeId, hostName: address };
-    if (!vitals) return { ...place, report: null, ...absenceOf(memberSlot, all), isDiskHanging: false };
+    if (!vitals)
+      return { ...place, report: null, ...absenceOf(place, all, exits?.get(memberSlot)), isDiskHanging: false };
     // Reports are up to a second old and have no ballot, so a report that names another leader counts as outdated.
     const believedLeader = vitals.believedLeader && (reports.get(self)?.believedLeader || vitals.believedLeader);
     const { hears, alarms } = vitals;
@@ -151,15 +174,17 @@ export function healthEvidenceFromVitals({
 }
 
 /** Why a member sends no report, as far as the others can tell. */
-function absenceOf(slot: number, reports: readonly NodeVitals[]): Pick<NodeEvidence, 'absence' | 'absenceText'> {
+function absenceOf(
+  { memberSlot: slot, name }: Pick<NamedMember, 'memberSlot' | 'name'>,
+  reports: readonly NodeVitals[],
+  exit: NodeExitDetails | undefined,
+): Pick<NodeEvidence, 'absence' | 'absenceText' | 'exit'> {
   if (reports.some((one) => one.longSilent?.includes(slot) && one.unread.includes(slot))) return { absence: 'frozen' };
+  const isHeard = reports.some((one) => one.hears.includes(slot));
+  if (exit && !isHeard) return absenceAfterNotice(name, exit);
   // If all other hosts refuse a node, its own firewall may be the reason.
-  const isClosed =
-    reports.length > 1 &&
-    reports.some((one) => one.closed.includes(slot)) &&
-    !reports.some((one) => one.hears.includes(slot));
-  const absenceText =
-    'Its host refuses connections to the peer port. If the node is running, check the firewall there.';
+  const isClosed = reports.length > 1 && reports.some((one) => one.closed.includes(slot)) && !isHeard;
+  const absenceText = `The host of ${name} refuses connections to the peer port. The node has not said why.`;
   return isClosed ? { absence: 'exited', absenceText } : { absence: 'unreachable' };
 }
 
@@ -256,7 +281,8 @@ function explained(
     const advice = refusal && verdict.situation.quorum.hasQuorum ? adviceIn(refusal) : undefined;
     return { text: [text, ...circumstancesIn(verdict)].join(' '), advice };
   }
-  const behind = main.diagnosis?.isShared ? [] : describeFindingCause(main);
+  const exited = verdict.findings.filter(({ condition }) => condition === 'nodeDown' && condition === main.condition);
+  const behind = main.diagnosis?.isShared ? [] : [...describeFindingCause(main), ...exited.map((one) => one.text[0])];
   const label = main.diagnosis && behind.length === 0 ? 'Main cause' : 'Main symptom';
   const sentences = [text, `${label}: ${describeMainCause(verdict)}.`, ...behind, ...circumstancesIn(verdict)];
   const alike = verdict.findings.filter(({ diagnosis }) => diagnosis?.name === main.diagnosis?.name);

@@ -27,7 +27,7 @@ export interface NodeAlertsDeps {
   readonly membership: NodeMembership;
   readonly logger: Logger;
   readonly glance: () => BriefNodeSample;
-  readonly crashes: Pick<CrashHistory, 'lastCrash'>;
+  readonly crashes: Pick<CrashHistory, 'lastCrash' | 'lastExit'>;
   readonly links: Pick<PeerLinks, 'sendCall'>;
   readonly clients: Pick<ClientServer, 'onReportAsked'>;
 }
@@ -60,7 +60,11 @@ export class NodeAlerts {
     this.#deps = deps;
     this.#fallback = new FallbackVitalsChannel(deps);
     deps.clients.onReportAsked((socket) =>
-      this.#fallback.answer(socket, this.#worker !== null && this.#unanswered <= FRESH_POLLS ? this.#gossip : null),
+      this.#fallback.answer(
+        socket,
+        this.#worker !== null && this.#unanswered <= FRESH_POLLS ? this.#gossip : null,
+        (from, gossip) => this.#post({ kind: 'hear', from, gossip, way: 'clientPort' }),
+      ),
     );
   }
 
@@ -124,6 +128,7 @@ export class NodeAlerts {
         kind: 'look',
         glance: this.#deps.glance(),
         lastCrash: this.#deps.crashes.lastCrash(),
+        lastExit: this.#deps.crashes.lastExit(),
         members: this.#deps.membership.members,
       });
   }

@@ -1,6 +1,7 @@
 /** The report that a node sends to its peers, so that each node can evaluate the whole cluster. */
 import * as z from 'zod';
 import {
+  linkErrorsSchema,
   networkPathProblemsSchema,
   peerRefusalSchema,
   isPathProblem,
@@ -9,6 +10,7 @@ import {
 } from '../../shared/contract/cluster/link-problems.ts';
 import { alarmSchema } from '../../shared/contract/common/alarms.ts';
 import { storageGrowthSchema } from '../../shared/contract/common/growth.ts';
+import { lastErrorSchema } from '../../shared/contract/common/last-error.ts';
 import { faultKindSchema } from '../../shared/contract/faults/fault.ts';
 import { backupReportSchema } from '../../shared/contract/services/backups.ts';
 import type { Member } from '../../shared/contract/cluster/configuration.ts';
@@ -29,6 +31,7 @@ const vitalsSchema = z.object({
   alarms: z.array(alarmSchema),
   refusals: z.array(peerRefusalSchema),
   pathFlaws: networkPathProblemsSchema,
+  linkErrors: linkErrorsSchema,
   /** The members whose hosts accept connections that no process reads. */
   unread: z.array(z.number().int()),
   /** The members whose hosts respond, but have nothing listening on the peer port. */
@@ -38,6 +41,8 @@ const vitalsSchema = z.object({
   crashes: repeatedCrashesSchema.optional(),
   /** The period in which the node was down. Reported for a few minutes after a crash. */
   lastCrash: z.object({ fromUnixMs: z.number(), toUnixMs: z.number() }).optional(),
+  /** Why the node was down. Reported for a few minutes after its return. */
+  lastExit: z.object({ lastError: lastErrorSchema, backAtUnixMs: z.number() }).optional(),
   writePendingMs: z.number(),
   ...detectorVerdictsSchema.shape,
   isHostBusy: z.boolean().optional(),
@@ -85,6 +90,7 @@ export function nodeVitalsOf(glance: BriefNodeSample, electionTimeoutMs: number)
     alarms: glance.activeAlarms.slice(0, MAX_FINDINGS).map(shortened),
     refusals: glance.refusals,
     pathFlaws: glance.pathFlaws?.filter(({ flaw }) => isPathProblem(flaw)),
+    linkErrors: glance.linkErrors,
     unread: membersWith('unread'),
     closed: glance.peers.filter(({ isPortClosed }) => isPortClosed).map((peer) => peer.memberSlot),
     unroutable: membersWith('noRoute'),

@@ -30,6 +30,7 @@ export type ToAlertThread =
       readonly kind: 'look';
       readonly glance: BriefNodeSample;
       readonly lastCrash?: NodeVitals['lastCrash'];
+      readonly lastExit?: NodeVitals['lastExit'];
       readonly members: readonly NamedMember[];
     }
   | { readonly kind: 'hear'; readonly from: number; readonly gossip: string; readonly way: VitalsChannel }

@@ -35,6 +35,7 @@ const routineEvents: ReadonlySet<string> = new Set([
   'loopPaused',
   'writesFailed',
   'electionStarted',
+  'connectFailed',
 ]);
 
 export class AnomalyDetector {

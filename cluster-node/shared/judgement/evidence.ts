@@ -7,7 +7,7 @@ import type { ConsoleProbePath } from '../contract/clients/client-service.ts';
 import type { FormerSource } from '../contract/clients/former-source.ts';
 import type { ClientServiceReport } from '../contract/clients/serving.ts';
 import type { CapacitySettings } from '../contract/cluster/cluster-settings.ts';
-import type { NetworkPathProblem, PeerRefusal } from '../contract/cluster/link-problems.ts';
+import type { LinkErrors, NetworkPathProblem, PeerRefusal } from '../contract/cluster/link-problems.ts';
 import type { Alarm } from '../contract/common/alarms.ts';
 import type { NodeErrorDetails } from '../contract/common/error-kinds.ts';
 import type { StorageGrowth } from '../contract/common/growth.ts';
@@ -34,6 +34,7 @@ export interface NodeHealthReport
   readonly serving: ClientServiceReport;
   readonly refusals?: readonly PeerRefusal[] | undefined;
   readonly pathFlaws?: readonly NetworkPathProblem[] | undefined;
+  readonly linkErrors?: LinkErrors;
   readonly crashes?: RepeatedCrashes | undefined;
   readonly store?: { readonly bytes: number; readonly quotaBytes: number | null } | undefined;
   readonly growth?: StorageGrowth | undefined;

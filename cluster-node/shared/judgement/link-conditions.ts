@@ -1,6 +1,7 @@
 /** The rows of the table of conditions for connections that fail although both ends are running. */
 import { CONSOLE_MEMBER_SLOT } from '../contract/clients/client-service.ts';
 import {
+  describeIncomingLinkError,
   LINK_PROBLEM_REPEAT_MS,
   type LinkProblem,
   type PeerRefusalReason,
@@ -132,6 +133,19 @@ export const clientPortConditions = {
   },
 } as const satisfies Record<string, HealthCondition>;
 
+/** Why another node cannot connect to this one, or else why this one cannot connect to a node that may be running. */
+export function lastLinkErrorOf(node: NodeEvidence, { nodes }: ClusterSituation): string | undefined {
+  const errorOf = (from: NodeEvidence, to: NodeEvidence) =>
+    from.report?.linkErrors?.find(({ memberSlot }) => memberSlot === to.memberSlot)?.lastError;
+  const incoming = nodes.map((peer) => errorOf(peer, node)).find(Boolean);
+  if (incoming !== undefined) return describeIncomingLinkError(incoming);
+  const outgoing = nodes
+    .filter(mayWork)
+    .map((peer) => errorOf(node, peer))
+    .find(Boolean);
+  return outgoing && `it cannot connect to a peer: ${outgoing}`;
+}
+
 const mayWork = ({ absence }: NodeEvidence) => absence === null || mayWorkByAbsenceReason[absence];
 const isPausing = ({ pauseMs = 0 }: NodeEvidence) => pauseMs >= LONG_EVENT_LOOP_PAUSE_MS;
 const isUnhindered = (node: NodeEvidence) => mayWork(node) && !node.shortage && !isPausing(node);
@@ -231,15 +245,21 @@ function onPathsWith(wanted: LinkProblem, text: string): HealthCondition['rule']
 }
 
 function atFaultFor(texts: Partial<Record<PeerRefusalReason, string>>): HealthCondition['rule'] {
-  return nodeHealthRule(
-    ({ memberSlot, absence }, { refusedLinks, quorum, voters, certificatesExpireAtUnixMs, atUnixMs }) => {
-      if (refusedLinks.length === 0 || (absence !== null && !mayWorkByAbsenceReason[absence])) return null;
-      if (!voters.includes(memberSlot) || [...quorum.working, ...quorum.vouchedFor].includes(memberSlot)) return null;
-      const reason = nodesCausingRefusals(refusedLinks).get(memberSlot);
-      // Certificates that have really expired have a row of their own.
-      if (reason === 'expired' && (certificatesExpireAtUnixMs ?? Infinity) <= atUnixMs) return null;
-      const text = reason && texts[reason];
-      return text !== undefined && { ...tenselessOccurrence(text), sign: { details: { refusal: reason } } };
-    },
-  );
+  return nodeHealthRule((node, now) => {
+    const { memberSlot, absence } = node;
+    const { refusedLinks, quorum, voters, certificatesExpireAtUnixMs, atUnixMs } = now;
+    if (refusedLinks.length === 0 || (absence !== null && !mayWorkByAbsenceReason[absence])) return null;
+    if (!voters.includes(memberSlot) || [...quorum.working, ...quorum.vouchedFor].includes(memberSlot)) return null;
+    const reason = nodesCausingRefusals(refusedLinks).get(memberSlot);
+    // Certificates that have really expired have a row of their own.
+    if (reason === 'expired' && (certificatesExpireAtUnixMs ?? Infinity) <= atUnixMs) return null;
+    const text = reason && texts[reason];
+    return (
+      text !== undefined && {
+        ...tenselessOccurrence(text),
+        lastError: lastLinkErrorOf(node, now),
+        sign: { details: { refusal: reason } },
+      }
+    );
+  });
 }

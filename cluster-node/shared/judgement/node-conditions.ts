@@ -26,6 +26,7 @@ import { causeOfShortage } from './detectors/shortage.ts';
 import type { AbsenceReason, NodeEvidence, NodeHealthReport } from './evidence.ts';
 import {
   causeSignOfLostContact,
+  lastLinkErrorOf,
   networkSymptomDefaults,
   networkPathConditions,
   clientPortConditions,
@@ -78,7 +79,7 @@ export const nodeConditions = {
   },
   nodeDown: {
     ...down,
-    advice: (places) => adviceTextOf('stopped', { ...places, isDown: true }),
+    advice: ({ nodes }) => `Start ${nodes}. If that does not help, see the log and the status.`,
     remedies: ['startNode'],
     rule: whileAbsent('exited', conditionOccurrence('Its process has exited.', 'Its process exited.')),
     says: ['is down', 'was down'],
@@ -159,10 +160,7 @@ export const nodeConditions = {
   nodeCutOff: {
     ...down,
     ...networkSymptomDefaults,
-    rule: nodeHealthRule(
-      (node, now) =>
-        isLeftOut(node, now) && isCutOff(node, now) && { ...notCounted, sign: causeSignOfLostContact(node, now) },
-    ),
+    rule: nodeHealthRule((node, now) => isLeftOut(node, now) && isCutOff(node, now) && lostContact(node, now)),
     says: ['has lost contact with the leader', 'lost contact with the leader'],
   },
   nodeIsolated: {
@@ -173,11 +171,7 @@ export const nodeConditions = {
       // If too few nodes can vote, this node is only waiting for the others.
       const able = nodes.filter((one) => isVotingNode(one) && voters.includes(one.memberSlot));
       const isRefused = refusedLinks.some((link) => linkInvolves(link, node.memberSlot));
-      return (
-        able.includes(node) &&
-        able.length >= quorum.size &&
-        !isRefused && { ...notCounted, sign: causeSignOfLostContact(node, now) }
-      );
+      return able.includes(node) && able.length >= quorum.size && !isRefused && lostContact(node, now);
     }),
     health: 'warn',
     says: ['has lost contact with the others', 'lost contact with the others'],
@@ -202,15 +196,15 @@ export const nodeConditions = {
       ({ hasStoodStill }) => hasStoodStill && tenselessOccurrence('Its process stalled for several seconds.'),
     ),
     says: ['has stalled', 'stalled'],
-    advice: (places) => adviceTextOf('paused', places),
+    advice: ({ nodes, hosts }) => `See the log of ${nodes} and the load of ${hosts} at that time.`,
   },
   nodeCrashing: {
     ...seeLog,
     rule: nodeHealthRule(({ report }) => {
       if (!report?.crashes) return null;
-      const { count, withinMs, last } = report.crashes;
+      const { count, withinMs, last, lastError } = report.crashes;
       const text = `It crashed ${count} times within ${formatDuration(roundDuration(withinMs))}. The last time, it ${last}.`;
-      return conditionOccurrence(text, text);
+      return { ...conditionOccurrence(text, text), lastError };
     }),
     health: 'warn',
     says: ['keeps crashing', 'kept crashing'],
@@ -366,18 +360,28 @@ export function causeSignOfAlarm(
 
 /** An absent node is no problem if its peers vouch for it. An absent learner does not affect the health. */
 function whileAbsent(wanted: AbsenceReason, usual: ConditionOccurrence): HealthCondition['rule'] {
-  return nodeHealthRule((node, { quorum, voters }) => {
-    const { absence, absenceText, memberSlot } = node;
+  return nodeHealthRule((node, now) => {
+    const { quorum, voters } = now;
+    const { absence, absenceText, memberSlot, exit } = node;
     if (absence !== wanted || quorum.vouchedFor.includes(memberSlot)) return null;
     const words = absenceText ? conditionOccurrence(absenceText, absenceText) : usual;
-    return { ...words, isSlight: !voters.includes(memberSlot), sign: causeSignOfAbsence(node) };
+    // If the exit is known, a failed connection adds nothing.
+    const isUnexplained = absence === 'unreachable' || (absence === 'exited' && exit === undefined);
+    const lastError = isUnexplained ? lastLinkErrorOf(node, now) : exit?.lastError;
+    return { ...words, isSlight: !voters.includes(memberSlot), lastError, sign: causeSignOfAbsence(node) };
   });
+}
+
+function lostContact(node: NodeEvidence, now: ClusterSituation): ConditionOccurrence {
+  return { ...notCounted, lastError: lastLinkErrorOf(node, now), sign: causeSignOfLostContact(node, now) };
 }
 
 function causeSignOfAbsence({ absence, exit, shortage }: NodeEvidence): ConditionOccurrence['sign'] {
   if (absence === 'frozen' && shortage) return { name: causeOfShortage[shortage] };
   const details = { isDown: !exit?.isRestarting };
-  return absence === 'exited' && exit?.exitReason ? { name: causeOfExit(exit), details } : { details };
+  return absence === 'exited' && exit?.exitReason
+    ? { name: causeOfExit(exit), details: { ...details, error: exit } }
+    : { details };
 }
 
 /** Whether the node could vote, no refusal keeps it out, and a quorum works without it. */

@@ -13,6 +13,7 @@ import { healthOf } from '../../../electron/engine/monitoring/status/cluster-hea
 import { clusterStatusOf } from '../../../electron/engine/monitoring/status/cluster-status.ts';
 import { type Change, observedExample } from '../../../electron/engine/monitoring/status/observed-under-test.ts';
 import { healthVerdictOf } from '../../../electron/engine/monitoring/status/verdict.ts';
+import { diagnosesOf } from '../../../electron/engine/monitoring/status/diagnoses.ts';
 import { postMortemMarkdown } from '../../../electron/shared/post-mortem.ts';
 
 const lastError = "EUCLEAN: structure needs cleaning, write '/srv/data/wal'";
@@ -86,4 +87,34 @@ test('a bundle without addresses replaces the addresses and the quoted names in 
   expect(textWith(false)).toBe(part.value[0]?.text);
   expect(textWith(true)).toMatch(/^user "client-1" at \S+ was refused$/);
   expect(textWith(true)).not.toContain('10.1.2.3');
+});
+
+test('the status calls a fatal signal a crash, shows its fatal line, and sends nobody to look for a sender', () => {
+  const service = {
+    state: 'restarting',
+    pid: null,
+    exitReason: 'fatalSignal',
+    lastError: 'SIGTRAP: Check failed',
+  } as const;
+  const status = statusWith({ 2: { sample: false, service } });
+  expect(healthOf(status).lastErrors).toEqual([{ nodes: ['node-2'], text: service.lastError }]);
+  expect(diagnosesOf(status)).toMatchObject([
+    { nextStep: expect.stringMatching(/^See the log of node-2 for the crash/) },
+  ]);
+});
+
+test('a post-mortem calls a fatal signal a crash', () => {
+  end(2, 'failed', { exitReason: 'fatalSignal' });
+  const explanation = explainIncident(facts);
+  expect(explanation.report?.cause).toBe('node-2 crashed');
+  expect(incidentSummary(explanation).join()).not.toMatch(/kill|sent the signal/i);
+});
+
+test('a post-mortem lists a failure to connect to a running node, but not to one that was down', () => {
+  end(3, 'stopped');
+  for (const memberSlot of [2, 3])
+    node(1).events.push({ atUnixMs: at(22), kind: 'connectFailed', text: '', memberSlot, lastError: 'EHOSTUNREACH' });
+  expect(explainIncident(facts).lastErrors).toEqual([
+    { nodes: ['node-2'], text: 'a peer cannot connect to it: EHOSTUNREACH' },
+  ]);
 });

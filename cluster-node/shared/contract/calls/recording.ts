@@ -21,6 +21,7 @@ import { revisionStampSchema } from '../clients/stamp.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
 import { stringOf } from '../common/string-kinds.ts';
 import { lastErrorSchema } from '../common/last-error.ts';
+import { nodeExitDetailsSchema } from '../common/error-kinds.ts';
 
 /** How the values of several seconds are aggregated. */
 export type MetricAggregation = 'last' | 'max' | 'mean' | 'sum';
@@ -248,7 +249,7 @@ export function unpackSample(atUnixMs: number, [spanMs, values, peers]: PackedSa
   return sample;
 }
 
-/** How a run of the node ended. `failed`: it exited with an error. `killed`: it ended without recording an exit. */
+/** How a run of the node ended. `failed`: it crashed, or exited with an error. `killed`: it ended without recording an exit. */
 export const nodeRunEndSchema = z.object({
   way: z.enum(['stopped', 'failed', 'killed', 'outOfMemory', 'hostRestarted']).catch('killed'),
   /** A phrase to print after the node's name, such as "was killed". */
@@ -258,14 +259,7 @@ export const nodeRunEndSchema = z.object({
   systemError: systemErrorSchema,
   lastError: lastErrorSchema,
   /** Set if starts have failed since the run ended. `agoMs`: time since the first failed start. */
-  failedStart: z
-    .object({
-      exitReason: exitReasonSchema,
-      systemError: systemErrorSchema,
-      lastError: lastErrorSchema,
-      agoMs: z.number(),
-    })
-    .optional(),
+  failedStart: nodeExitDetailsSchema.extend({ agoMs: z.number() }).optional(),
   /** With `hostRestarted`: the node was not stopped first. */
   isUnclean: z.boolean().optional(),
   /** The revision at which the node stopped serving clients, if it was stopped. */
@@ -338,6 +332,7 @@ export type RecorderEventKind =
   | 'snapshotTaken'
   | 'snapshotFetched'
   | 'linkFlawed'
+  | 'connectFailed'
   | 'alarmStands'
   | 'busyNeighbour'
   | 'massDeletion'

@@ -2,7 +2,7 @@
  * What an agent reports once a second. A figure that could not be read is null (unknown), never zero.
  */
 import * as z from 'zod';
-import { networkPathProblemsSchema, peerRefusalSchema } from '../cluster/link-problems.ts';
+import { networkPathProblemsSchema, peerRefusalSchema, linkErrorsSchema } from '../cluster/link-problems.ts';
 import { alarmSchema } from '../common/alarms.ts';
 import { faultKindSchema } from '../faults/fault.ts';
 import { alertStatusSchema } from '../services/alerts.ts';
@@ -19,6 +19,7 @@ import { clientServiceReportSchema } from '../clients/serving.ts';
 import { hostReportSchema } from '../host/host-report.ts';
 import { stringOf } from '../common/string-kinds.ts';
 import { systemErrorSchema } from '../common/system-error.ts';
+import { lastErrorSchema } from '../common/last-error.ts';
 import { runningSettingsSchema } from '../cluster/cluster-settings.ts';
 
 export const resourceShortageSchema = z.enum(['cpu', 'memory']);
@@ -66,7 +67,12 @@ const loadedCertificatesSchema = z.object({
 export type LoadedCertificates = z.infer<typeof loadedCertificatesSchema>;
 
 /** `last` says how the last run ended, as a phrase to print after the node's name. */
-export const repeatedCrashesSchema = z.object({ count: z.number(), withinMs: z.number(), last: z.string() });
+export const repeatedCrashesSchema = z.object({
+  count: z.number(),
+  withinMs: z.number(),
+  last: z.string(),
+  lastError: lastErrorSchema,
+});
 export type RepeatedCrashes = z.infer<typeof repeatedCrashesSchema>;
 
 /** What a node's detectors have found; see judgement/detectors/. */
@@ -188,6 +194,7 @@ export const nodeSampleSchema = z.object({
   peers: z.array(peerSampleSchema),
   refusals: z.array(peerRefusalSchema),
   pathFlaws: networkPathProblemsSchema,
+  linkErrors: linkErrorsSchema,
   /** Only while the node keeps crashing. */
   crashes: repeatedCrashesSchema.optional(),
   faults: z.array(
@@ -269,6 +276,7 @@ export const serviceStateSchema = z.object({
   /** How the node's last run ended, if that is why the node is down. */
   exitReason: exitReasonSchema.optional(),
   systemError: systemErrorSchema,
+  lastError: lastErrorSchema,
   /** Only in samples, while the process runs and gives no sample of its own. */
   work: reportedWorkProgressSchema,
   /** What the node's control group is waiting for. Only in samples, while the node stalls or does not answer. */

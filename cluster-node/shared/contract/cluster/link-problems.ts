@@ -1,5 +1,6 @@
 /** Why a connection between two nodes fails, if more is known than that the peer does not answer. */
 import * as z from 'zod';
+import { lastErrorSchema } from '../common/last-error.ts';
 
 export const linkProblemSchema = z.enum([
   // The node refused the peer's certificate, the identity that it claims, or its data.
@@ -55,6 +56,15 @@ export const networkPathProblemSchema = z.object({
 export type NetworkPathProblem = z.infer<typeof networkPathProblemSchema>;
 /** Missing: the list has an unknown form. */
 export const networkPathProblemsSchema = z.array(networkPathProblemSchema).optional().catch(undefined);
+
+/** Why the last attempt to connect failed, for each member whose link is down. */
+export const linkErrorsSchema = z
+  .array(z.object({ memberSlot: z.number().int(), lastError: lastErrorSchema }))
+  .optional();
+export type LinkErrors = z.infer<typeof linkErrorsSchema>;
+
+/** The last error of the node at the far end of the link. */
+export const describeIncomingLinkError = (lastError: string) => `a peer cannot connect to it: ${lastError}`;
 
 const MAX_PATH_FLAWS = 16;
 const MAX_PATH_FLAW_AGE_MS = 60_000;

@@ -1,11 +1,22 @@
 /** Classifies the system's errors that an operator repairs on the host. */
-import type { ExitReason } from './exit-codes.ts';
-import { isPermissionDenied, isDnsFailure, type SystemError } from './system-error.ts';
+import * as z from 'zod';
+import { type ExitReason, exitReasonSchema } from './exit-codes.ts';
+import { lastErrorSchema } from './last-error.ts';
+import { isPermissionDenied, isDnsFailure, type SystemError, systemErrorSchema } from './system-error.ts';
+
+/** Why a process ended. */
+export const nodeExitDetailsSchema = z.object({
+  exitReason: exitReasonSchema,
+  systemError: systemErrorSchema,
+  lastError: lastErrorSchema,
+});
+export type NodeExitDetails = z.infer<typeof nodeExitDetailsSchema>;
 
 /** A service's state, the end of a run, or an alarm. */
 export interface NodeErrorDetails {
   readonly exitReason?: ExitReason | undefined;
   readonly systemError?: SystemError | undefined;
+  readonly lastError?: string | undefined;
 }
 
 /** null: it is none of these errors. */

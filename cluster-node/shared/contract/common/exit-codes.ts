@@ -48,12 +48,27 @@ const ownExits = Object.keys(nodeExitCodes) as OwnExit[];
 
 /** How a run ended: the name of its exit code, or what the service manager saw. */
 export const exitReasonSchema = z
-  .enum([...ownExits, 'signal', 'watchdog', 'outOfMemory', 'timeout', 'startLimit', 'notStarted', 'unknown'])
+  .enum([
+    ...ownExits,
+    'signal',
+    'fatalSignal',
+    'watchdog',
+    'outOfMemory',
+    'timeout',
+    'startLimit',
+    'notStarted',
+    'unknown',
+  ])
   .catch('unknown');
 export type ExitReason = z.infer<typeof exitReasonSchema>;
 
+/** A process raises these itself, or the kernel does for what the process did. Any other signal has a sender. */
+const FATAL_SIGNALS = new Set(['SIGSEGV', 'SIGTRAP', 'SIGABRT', 'SIGILL', 'SIGBUS', 'SIGFPE', 'SIGSYS']);
+export const isFatalSignal = (signal: string) => FATAL_SIGNALS.has(signal);
+
 export function exitReasonOf({ code, signal }: { code: number | null; signal: string | null }): ExitReason {
-  return signal === null ? (ownExits.find((name) => nodeExitCodes[name] === code) ?? 'unknown') : 'signal';
+  if (signal !== null) return isFatalSignal(signal) ? 'fatalSignal' : 'signal';
+  return ownExits.find((name) => nodeExitCodes[name] === code) ?? 'unknown';
 }
 
 /** Exit codes after which an automatic restart is useless or unsafe, so the supervisor or systemd leaves the node down. */

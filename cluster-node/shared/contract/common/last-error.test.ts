@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { lastErrorLines, lastErrorSchema, toErrorLine, withLastErrors } from './last-error.ts';
+import { lastErrorLines, lastErrorSchema, systemErrorLineOf, toErrorLine, withLastErrors } from './last-error.ts';
 
 test('an error with line breaks and control characters becomes one line', () => {
   expect(lastErrorSchema.parse(' EIO:\n\ti/o\u001b error\u202e ')).toBe('EIO: i/o error');
@@ -22,4 +22,23 @@ test('nodes with the same error share a line', () => {
 test('of too many errors, the first ones and the last are kept', () => {
   const errors = ['1', '2', '3', '4', '5', '6'].map((text) => ({ nodes: [], text }));
   expect(withLastErrors(errors).lastErrors?.map(({ text }) => text)).toEqual(['1', '2', '3', '6']);
+});
+
+test('a signal alone is left out beside the same signal with its fatal line', () => {
+  const errors = ['SIGTRAP', 'SIGTRAP: Check failed'].map((text) => ({ nodes: ['a'], text }));
+  expect(withLastErrors(errors).lastErrors).toEqual(errors.slice(1));
+});
+
+test('a system error keeps its own words and its place, and any other error gives no line', () => {
+  const failed = (message: string, more = {}) => Object.assign(new Error(message), { code: 'EIO', ...more });
+  const errors = [
+    new Error('the log failed', { cause: failed('EIO: i/o error, write') }),
+    failed("EIO: i/o error, open '/data/wal'", { path: '/data/wal' }),
+    new SyntaxError('"a value" is not valid JSON'),
+  ];
+  expect(errors.map((error) => systemErrorLineOf(error, '/data'))).toEqual([
+    'EIO: i/o error, write (/data)',
+    "EIO: i/o error, open '/data/wal'",
+    undefined,
+  ]);
 });

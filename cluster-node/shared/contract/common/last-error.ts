@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { stringOf } from './string-kinds.ts';
+import { systemErrorOf } from './system-error.ts';
 import { formatList } from './wording.ts';
 
 const MAX_LENGTH = 300;
@@ -13,6 +14,17 @@ const MAX_LAST_ERRORS = 4;
 export function toErrorLine(text: string): string {
   const line = text.replaceAll(/[\s\p{Cc}\p{Bidi_Control}]+/gu, ' ').trim();
   return line.length <= MAX_LENGTH ? line : `${line.slice(0, MAX_LENGTH - 1).replace(/ \S*$/, ' ')}…`;
+}
+
+/** The words of the system error behind `error`. `place` is added if it names no path or address. undefined: there is none. */
+export function systemErrorLineOf(error: unknown, place?: string): string | undefined {
+  const found = systemErrorOf(error);
+  if (found === undefined) return undefined;
+  const { message, code, cause } = error as NodeJS.ErrnoException;
+  if (code !== found.code) return systemErrorLineOf(cause, place);
+  const where = found.path ?? found.address ?? place;
+  const line = message.includes(code) ? message : `${code}: ${message}`;
+  return toErrorLine(where === undefined || line.includes(where) ? line : `${line} (${where})`);
 }
 
 const lineSchema = stringOf('errorText').overwrite(toErrorLine);
@@ -34,7 +46,12 @@ export function withLastErrors(...lists: WithLastErrors['lastErrors'][]): WithLa
     lists.flatMap((list) => list ?? []),
     ({ text }) => toErrorLine(text),
   );
-  const all = [...byText].map(([text, same]) => ({ nodes: [...new Set(same.flatMap(({ nodes }) => nodes))], text }));
+  const joined = [...byText].map(([text, same]) => ({ nodes: [...new Set(same.flatMap(({ nodes }) => nodes))], text }));
+  // One observer may know only the signal, and another also the line that follows it.
+  const all = joined.filter(
+    ({ nodes, text }) =>
+      !joined.some((other) => other.text.startsWith(`${text}: `) && nodes.every((node) => other.nodes.includes(node))),
+  );
   all.splice(MAX_LAST_ERRORS - 1, all.length - MAX_LAST_ERRORS);
   return all.length === 0 ? {} : { lastErrors: all };
 }

@@ -122,6 +122,15 @@ export const nodeCauses = {
       ['showLog'],
     ]),
   },
+  crashed: {
+    title: 'Crashed',
+    brief: (nodes) => `${nodes} crashed`,
+    exits: { fatalSignal: 'crashed' },
+    advice: afterStart(({ nodes, hosts }) => [
+      `See the log of ${nodes} for the crash. If it happens again, check what has changed on ${hosts}, and save the log for a bug report.`,
+      ['showLog'],
+    ]),
+  },
   failed: {
     title: 'Exited with an error',
     brief: (nodes) => `${nodes} exited with an error`,

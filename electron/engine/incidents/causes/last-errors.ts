@@ -1,12 +1,13 @@
 /** The errors of a period as they were seen. They are listed whether or not a cause accounts for them. */
+import { describeIncomingLinkError } from '../../../../cluster-node/shared/contract/cluster/link-problems.ts';
 import {
   type LocatedError,
   type WithLastErrors,
   withLastErrors,
 } from '../../../../cluster-node/shared/contract/common/last-error.ts';
 import type { Period } from '../../../contract/basics/period.ts';
-import { periodEndingAt, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
-import { type IndexedIncidentFacts, type NodeIncidentFacts, SAMPLE_SKEW_MS } from './facts.ts';
+import { itemsDuring, periodEndingAt, periodsOverlap, widenPeriod } from '../../../shared/periods.ts';
+import { eventsOf, type IndexedIncidentFacts, type NodeIncidentFacts, SAMPLE_SKEW_MS, wasNodeDown } from './facts.ts';
 import { lockoutsOf } from './recorded-failures.ts';
 
 type DatedError = LocatedError & Period;
@@ -17,6 +18,7 @@ export function lastErrorsIn(facts: IndexedIncidentFacts, effect: Period | null)
   const all = [
     ...facts.nodes.flatMap(recordedErrorsOf),
     ...facts.nodes.flatMap(clientErrorsOf),
+    ...linkErrorsIn(facts),
     ...incidentErrorsIn(facts),
   ].filter((one) => periodsOverlap(one, asked));
   const matter = widenPeriod(effect ?? asked, SAMPLE_SKEW_MS);
@@ -28,7 +30,7 @@ export function lastErrorsIn(facts: IndexedIncidentFacts, effect: Period | null)
 
 function recordedErrorsOf({ name, absences, alarms, events }: NodeIncidentFacts): DatedError[] {
   const moments = events
-    .filter(({ lastError, alarm, kind }) => lastError && !alarm && kind !== 'runEnded')
+    .filter(({ lastError, alarm, kind }) => lastError && !alarm && kind !== 'runEnded' && kind !== 'connectFailed')
     .map(({ lastError, atUnixMs, ms = 0 }) => ({ lastError, ...periodEndingAt(atUnixMs, ms) }));
   return [...absences, ...alarms, ...moments].flatMap(({ lastError, fromUnixMs, toUnixMs }) =>
     lastError ? { nodes: [name], text: lastError, fromUnixMs, toUnixMs } : [],
@@ -40,6 +42,20 @@ function clientErrorsOf(node: NodeIncidentFacts): DatedError[] {
   return lockoutsOf(node).flatMap(({ lastError, fromUnixMs, toUnixMs }) =>
     lastError ? { nodes: [], text: lastError, fromUnixMs, toUnixMs } : [],
   );
+}
+
+/** Leaves out the failures to connect to a node that was not running, because its own record says more. */
+function linkErrorsIn({ nodes }: IndexedIncidentFacts): DatedError[] {
+  return nodes
+    .flatMap((node) => eventsOf(node, 'connectFailed'))
+    .flatMap(({ memberSlot, lastError, fromUnixMs, toUnixMs }) => {
+      const peer = nodes.find((one) => one.memberSlot === memberSlot);
+      if (peer === undefined || lastError === undefined) return [];
+      const period = { fromUnixMs, toUnixMs };
+      const wasRunning = itemsDuring(peer.samples, period).length > 0;
+      if (wasNodeDown(peer, widenPeriod(period, SAMPLE_SKEW_MS)) || (!wasRunning && peer.problem === null)) return [];
+      return { nodes: [peer.name], text: describeIncomingLinkError(lastError), ...period };
+    });
 }
 
 function incidentErrorsIn({ incidents = [], clusterId, nowUnixMs }: IndexedIncidentFacts): DatedError[] {

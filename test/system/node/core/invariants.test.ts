@@ -1,7 +1,7 @@
 /** A real node with one injected bug, which SIGUSR2 activates. All other code is unchanged. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { nodeExitCodes } from '../../../../cluster-node/shared/contract/common/exit-codes.ts';
-import { parseFatalLogLine } from '../../../../cluster-node/programs/supervisor/fatal-line.ts';
+import { exitInLogLine } from '../../../../cluster-node/programs/supervisor/fatal-line.ts';
 import { buildNodeBundle } from '../../../fixtures/node-bundle.ts';
 import { createTestCluster, type TestCluster } from '../../../fixtures/test-cluster.ts';
 
@@ -64,7 +64,7 @@ test.for(BUGS)('a node that $about exits with the violated invariant, and restar
   expect(await node.exited()).toBe(nodeExitCodes.invariantViolated);
   const lastLine = () => node.log.trim().split('\n').at(-1) ?? '';
   await expect.poll(lastLine).toContain(`invariant violated: ${bug.invariant} (`);
-  expect(parseFatalLogLine(lastLine())).toEqual({ exitCode: nodeExitCodes.invariantViolated });
+  expect(exitInLogLine(lastLine())).toEqual({ exitReason: 'invariantViolated', lastError: expect.any(String) });
   await expect.poll(() => writer.acknowledged.size).toBeGreaterThan(writer.acknowledged.size + 10);
   await writer.stop();
 

@@ -65,6 +65,10 @@ export const exitCauseRules = {
     find: (facts) => [...findExitCauses(facts, 'killed', ['nodeKill']), ...findAuditedExits(facts, 'killed')],
     against: () => 'No flight record ends abruptly without another explanation.',
   },
+  crashed: {
+    find: (facts) => findExitCauses(facts, 'crashed'),
+    against: (facts) => textIfExitsKnown(facts, 'No node crashed.'),
+  },
   failed: {
     find: (facts) => findExitCauses(facts, 'failed'),
     isFoundAsAnother: hasFailedNodeRun,

@@ -34,7 +34,7 @@ export interface ReplayedNodeState {
   /** The node's decided slot has not changed since the previous sample. */
   readonly isStill: boolean;
   /** Why the node was not running. */
-  readonly absence: { readonly way: NodeRunEnd['way'] | 'paused'; readonly text: string } | null;
+  readonly absence: (Pick<NodeRunEnd, 'text' | 'lastError'> & { readonly way: NodeRunEnd['way'] | 'paused' }) | null;
   readonly alarms: readonly Alarm[];
   readonly verdicts?: DetectorVerdicts;
   readonly pathFlaws?: readonly NetworkPathProblem[] | undefined;

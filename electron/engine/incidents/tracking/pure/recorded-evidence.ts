@@ -51,6 +51,7 @@ export function recordedHealthEvidence(
       report: sample && reportOf(state, sample, facts.electionTimeoutMs),
       absence: sample ? null : absenceOf(absence),
       absenceText: absence ? `${name} ${absence.text}.` : undefined,
+      exit: absence ? { lastError: absence.lastError, isRestarting: false } : undefined,
       ...nodeStrainOf(figures, votes),
     };
   });
