@@ -18,7 +18,7 @@ import { nodeResource } from '../runner/conflicts.ts';
 import { fleetContext, storedExample } from '../runner/fleet-under-test.ts';
 import { beginChange } from '../runner/runner.ts';
 import { type ActionContext, actionChange, previewAction } from './actions.ts';
-import { ScriptedCluster } from './cluster-under-test.ts';
+import { down, ScriptedCluster } from './cluster-under-test.ts';
 import { actionKindOf } from './registry.ts';
 
 const clusterId = 'c-00000001';
@@ -57,6 +57,8 @@ describe('an action while another operation is running', () => {
     const deps = {
       operations,
       faults: { observed: () => example },
+      nodes: new ScriptedCluster({ voters: 3 }),
+      background: new AbortController(),
       store: { cluster: () => ({ ...example.cluster, origin }), listClusters: () => [], getCluster: () => null },
     } as unknown as ActionContext;
     const previews = await Promise.all(actions.map((action) => previewAction(deps, action)));
@@ -148,8 +150,7 @@ describe('running an action', () => {
     const note = async (what: string) => void nodes.happened.push(what);
     const spy = vi.spyOn(actionKindOf(restart), 'run').mockImplementation(() => note('restarts').then(() => outcome));
     onTestFinished(() => spy.mockRestore());
-    const example = observedExample(nodes.example);
-    const cluster = { ...example.cluster, lifecycle };
+    const cluster = { ...observedExample(nodes.example).cluster, lifecycle };
     const newClaim: ChangeRunnerContext['newClaim'] = (_, { run }) => ({
       run,
       isTaken: false,
@@ -162,14 +163,15 @@ describe('running an action', () => {
     const deps = {
       ...context,
       store: Object.assign(context.store, { cluster: () => cluster }),
-      faults: { observed: () => ({ ...example, cluster }) },
+      faults: { observed: () => ({ ...observedExample(nodes.example), cluster }) },
       nodes,
+      background: new AbortController(),
       newClaim,
       refuseWhileHeld: () => note('looks for a lock'),
     } as unknown as ActionContext;
     const act = async (order: Action, caller: ChangeCaller = {}) =>
       deps.operations.settled((await beginChange(deps, actionChange, { ...caller, order })).operationId);
-    return { deps, act, happened: nodes.happened };
+    return { deps, act, nodes, happened: nodes.happened };
   }
 
   it("respects the hosts' lock without taking it", async () => {
@@ -186,8 +188,24 @@ describe('running an action', () => {
   it('runs no step if there is nothing to do', async () => {
     const { act, happened } = setUp();
     const { outcome } = await act({ kind: 'nodeStart', clusterId, nodeId });
-    expect([outcome, happened]).toEqual(['node-2 is already running; nothing to do.', []]);
+    expect([outcome, happened]).toEqual(['node-2 is already running; nothing to do.', ['waits']]);
   });
+
+  it.for([
+    ['nodeStart', {}, { 2: down('stopped') }],
+    ['nodeStop', { 2: down('stopped') }, {}],
+  ] as const)(
+    'plans a %s if the next sample shows that another console did the opposite',
+    async ([kind, last, next]) => {
+      const { deps, nodes } = setUp();
+      [nodes.example, nodes.next] = [
+        { voters: 3, change: last },
+        { voters: 3, change: next },
+      ];
+      const { isNoOp, runs } = await previewAction(deps, { kind, clusterId, nodeId });
+      expect([isNoOp, runs.length]).toEqual([undefined, 1]);
+    },
+  );
 
   it('is refused during an unfinished destruction, except to heal', async () => {
     const { deps, act } = setUp({ lifecycle: 'destroying' });

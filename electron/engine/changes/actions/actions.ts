@@ -3,9 +3,12 @@ import type { Action, ActionConsequence } from '../../../contract/changes/action
 import type { Consent } from '../../../contract/changes/consent.ts';
 import { mutatingAgentCalls } from '../../hosts/agents/agent-link.ts';
 import type { AgentPool } from '../../hosts/agents/agents.ts';
+import type { NodeReader } from '../../monitoring/live/node-port.ts';
 import { type ClusterStatus, clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
+import type { MemberStatus } from '../../monitoring/status/member-status.ts';
 import { blockingChangeAdvice } from '../../monitoring/status/unfinished.ts';
 import { advice, refusalAndWarningFields } from '../../state/failures/pure/advice.ts';
+import type { BackgroundWork } from '../../state/operations/background.ts';
 import type { OperationRun } from '../../state/operations/operations.ts';
 import type { StoredCluster } from '../../state/store/records.ts';
 import type { FleetStore } from '../../state/store/store.ts';
@@ -20,6 +23,7 @@ import {
   type ChangeStepContext,
 } from '../runner/change.ts';
 import { nodeResource, type ConflictScope } from '../runner/conflicts.ts';
+import { awaitHostReports } from '../runner/follow.ts';
 import { stopVoter } from '../runner/stop-voter.ts';
 import type { ActionDeps } from './action-kind.ts';
 import { noOpMessage, consentToCheck, actionConsequenceOf, actionLabelsOf, stepLinesOf } from './consequence.ts';
@@ -27,12 +31,19 @@ import type { FaultAccess } from './fault-port.ts';
 import { actionKinds, actionKindOf } from './registry.ts';
 import { upperFirst } from '../../../../cluster-node/shared/contract/common/wording.ts';
 
-export type ActionContext = ActionDeps & ChangeRunnerContext;
+export type ActionContext = ActionDeps & ChangeRunnerContext & Pick<ObservingDeps, 'background'>;
 
 interface Facts {
   readonly cluster: StoredCluster;
   readonly status: ClusterStatus;
   readonly consequence: ActionConsequence;
+}
+
+interface ObservingDeps {
+  readonly faults: Pick<FaultAccess, 'observed'>;
+  readonly nodes: NodeReader;
+  readonly store: FleetStore;
+  readonly background: Pick<BackgroundWork, 'signal'>;
 }
 
 export const actionChange: Change<Action, Facts, ActionContext> = {
@@ -41,16 +52,15 @@ export const actionChange: Change<Action, Facts, ActionContext> = {
     Object.values(actionKinds)
       .flatMap((kind): readonly Action[] => kind.offers(status))
       .map((request) => ({ request, ...actionLabelsOf(status, request), alias: actionKindOf(request).alias })),
-  observe({ faults, store }: { faults: Pick<FaultAccess, 'observed'>; store: FleetStore }, action) {
-    const observed = faults.observed(action.clusterId);
-    const status = clusterStatusOf(observed);
+  async observe(deps: ObservingDeps, action) {
+    const { observed, status } = await observeCluster(deps, action);
     const { waitsForNobody, endsOrders } = actionKindOf(action);
     const unfinished = waitsForNobody || endsOrders ? null : blockingChangeAdvice(status);
     const consequence = {
       ...actionConsequenceOf(observed, action),
       ...(unfinished && refusalAndWarningFields([unfinished], [])),
     };
-    return { cluster: store.cluster(action.clusterId), status, consequence };
+    return { cluster: deps.store.cluster(action.clusterId), status, consequence };
   },
   plan(action, { cluster, status, consequence }) {
     const kind = actionKindOf(action);
@@ -85,6 +95,25 @@ export const actionChange: Change<Action, Facts, ActionContext> = {
     };
   },
 };
+
+/** Another console may have acted since the last sample, so only a newer report can show that there is nothing to do. */
+async function observeCluster({ faults, nodes, background }: ObservingDeps, action: Action) {
+  const observe = () => {
+    const observed = faults.observed(action.clusterId);
+    return { observed, status: clusterStatusOf(observed) };
+  };
+  const latest = observe();
+  if (noOpMessage(latest.status, action) === null) return latest;
+  const askedAtUnixMs = nodes.clock();
+  const isConfirmed = ({ nodeId, fresh, observation }: MemberStatus) =>
+    ('nodeId' in action && action.nodeId !== nodeId) || !fresh || (observation?.observedAtUnixMs ?? 0) > askedAtUnixMs;
+  await awaitHostReports(
+    nodes,
+    { clusterId: action.clusterId, signal: background.signal },
+    (status) => noOpMessage(status, action) === null || status.members.every(isConfirmed),
+  );
+  return observe();
+}
 
 /** What the action may conflict with. A kill does not count as a stop, because the operator needs it to end a stop that hangs. */
 function touchesOf(status: ClusterStatus, action: Action): ConflictScope | undefined {

@@ -17,6 +17,20 @@ describe('changing a running cluster', () => {
     ]);
   });
 
+  story(
+    'starts a node that another console has just stopped, and stops one that it has just started',
+    async (ann, stage) => {
+      const bob = await stage.newConsole();
+      await bob.adopt();
+      await bob.view(({ nodes }) => nodes.every(({ sample }) => sample !== null));
+      await ann.done(ann.act('nodeStop', 2));
+      expect((await bob.done(bob.act('nodeStart', 2))).steps).not.toEqual([]);
+      expect((await ann.done(ann.act('nodeStop', 2))).steps).not.toEqual([]);
+      await bob.view(({ nodes }) => nodes[1]?.service?.state === 'stopped');
+      expect((await bob.done(bob.act('nodeStop', 2))).outcome).toBe('node-2 is already stopped; nothing to do.');
+    },
+  );
+
   story('stops a rolling restart between two nodes on request, and restarts the rest next time', (ann, stage) =>
     stage.underLoad(async () => {
       const { operations } = ann.calls;
