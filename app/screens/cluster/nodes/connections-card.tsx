@@ -78,7 +78,7 @@ export function NodeConnectivityCard({ cluster }: { cluster: ClusterView }) {
   return (
     <Card
       title="Connections"
-      help="Each cell shows the round-trip time to a peer, or the last contact over a broken link (✕). The nodes and this console also send a read to each client port every few seconds. A cell mentions the client port if it fails."
+      help="Each cell shows the round-trip time to a peer, or when its last message arrived there (✕). The nodes and this console also send a read to each client port every few seconds. A cell mentions the client port if it fails."
     >
       <NodeMatrix
         nodes={nodes}
@@ -123,11 +123,12 @@ export function NodeConnectivityCard({ cluster }: { cluster: ClusterView }) {
   );
 }
 
-function peerLinkOf(from: NodeView, to: NodeView, isCurrent: boolean): { text: string; tone?: string } {
-  const peer = lastKnownNodeState(from).sample?.peers.find(({ memberSlot }) => memberSlot === to.memberSlot);
+/** Only the receiver knows whether messages arrive. */
+export function peerLinkOf(from: NodeView, to: NodeView, isCurrent: boolean): { text: string; tone?: string } {
+  const peer = lastKnownNodeState(to).sample?.peers.find(({ memberSlot }) => memberSlot === from.memberSlot);
   if (peer === undefined) return { text: 'unknown', tone: 'hatched text-unknown' };
-  const isHeard = from.hears?.includes(to.memberSlot);
-  if (!isCurrent || from.sample === null)
+  const isHeard = to.hears?.includes(from.memberSlot);
+  if (!isCurrent || to.sample === null)
     return { text: isHeard ? 'was connected' : '✕ had no contact', tone: 'border-dashed text-faint' };
   if (isHeard) return { text: peer.roundTripMs === null ? 'connected' : formatDuration(peer.roundTripMs) };
   const text = peer.heardMsAgo === null ? '✕ no contact yet' : `✕ ${formatAge(peer.heardMsAgo)} ago`;
