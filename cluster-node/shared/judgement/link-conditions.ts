@@ -180,7 +180,8 @@ function onLossyLinks(now: ClusterSituation): ConditionOccurrence | null {
       return sender ? { ends: [sender, receiver], weight: 1, isProven } : [];
     }),
   );
-  const telling = links.filter(({ ends }) => ends.every(isUnhindered));
+  // A busy host sends its heartbeats late, and makes its peers retransmit.
+  const telling = links.filter(({ ends }) => ends.every((end) => isUnhindered(end) && !end.isHostBusy));
   // Corrupted packets and a wrong MTU also delay heartbeats, and say more about the fault.
   const isExplained = () =>
     [networkPathConditions.packetsCorrupted, networkPathConditions.largePacketsLost].some(

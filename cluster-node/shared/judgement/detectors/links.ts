@@ -4,6 +4,7 @@
  */
 import { isCoarseSample, type UntimedSample } from '../../contract/calls/recording.ts';
 import type { DetectorVerdicts } from '../../contract/calls/sample.ts';
+import { waitsForCpu } from './shortage.ts';
 
 /** TCP retransmits a lost segment after 200 ms at the earliest. */
 export const RESEND_MS = 150;
@@ -36,6 +37,9 @@ type Reading = Pick<UntimedSample['peers'][number], 'silentMs' | 'heartbeats' | 
 
 /** Shorter pauses between a peer's messages are normal. */
 export const peerSilenceLimitMs = (electionTimeoutMs: number) => Math.max(1000, 2 * electionTimeoutMs);
+
+/** The kernel counts for the whole host. A host that is short of CPU acknowledges late, and retransmits without any loss. */
+export const retransmitsOfLoss = (sample: UntimedSample) => (waitsForCpu(sample) ? 0 : sample.tcpRetransmits);
 
 export const isSlowRoundTrip = (ms: number, { electionTimeoutMs }: LinkTiming) =>
   ms >= SLOW_TRIP_RATIO * electionTimeoutMs;
@@ -124,8 +128,8 @@ export class LinkDetector {
       if ((silentMs ?? 0) > CERTAIN_CUT_MS && !open?.link.isCut(timing)) open = undefined;
       if (areHeartbeatsLate(peer, sample.longestPauseMs ?? 0, timing)) {
         open ??= { link: new LinkInterruption(this.#usualRetransmits), retransmits: 0 };
-        open.link.add(peer, span, isCoarseSample(sample) ? 0 : retransmits);
-        open.retransmits += retransmits;
+        open.link.add(peer, span, isCoarseSample(sample) ? 0 : (retransmitsOfLoss(sample) ?? 0));
+        open.retransmits += retransmitsOfLoss(sample) ?? 0;
       } else if (!open || open.link.isCut(timing) || open.link.pausedForMs(this.#nowMs) > LASTING_LOSS_MS) continue;
       this.#open.set(memberSlot, open);
       const { link } = open;

@@ -59,6 +59,7 @@ it.each([
   ['a sender that stalls', { ...peer(1100, 5), tcpRetransmits: 0 }],
   ['a full queue', { ...peer(1100, 5, 900), tcpRetransmits: 8 }],
   ['pauses of the receiver', { ...lossy(), longestPauseMs: 1000 }],
+  ['retransmissions of a host that is short of CPU', { ...lossy(), cpuWaitMs: 600 }],
   ['slight loss', { ...peer(300, 18), tcpRetransmits: 8 }],
 ])('packet loss is not proven by %s', (_, figures) => {
   const links = verdictsOn([10, () => figures]).flatMap(({ lossyLinks = [] }) => lossyLinks);

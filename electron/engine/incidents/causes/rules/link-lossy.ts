@@ -6,17 +6,12 @@ import {
   MAX_PEER_SILENCE_MS,
   MIN_LOST_HEARTBEATS,
   isSlowRoundTrip,
+  retransmitsOfLoss,
 } from '../../../../../cluster-node/shared/judgement/detectors/links.ts';
 import { itemsDuring, episodesOf, toPeriod, widenPeriod } from '../../../../shared/periods.ts';
 import { median, total, lowerQuartile, lowest } from '../../../../shared/statistics.ts';
 import { type CauseRule, chartEvidence, nodeSeriesKeys } from '../cause.ts';
-import {
-  type IndexedIncidentFacts,
-  isFlightRecordUnread,
-  longestPauseMs,
-  type TimedSample,
-  wasNodeDown,
-} from '../facts.ts';
+import { type IndexedIncidentFacts, isFlightRecordUnread, longestPauseMs, wasNodeDown } from '../facts.ts';
 import {
   hasLinkCuts,
   hasLinkProblems,
@@ -33,9 +28,8 @@ import { signOfHostProblem } from '../signs.ts';
 import { durationText, nodeNamesOf } from '../words.ts';
 
 const lostOn = ({ parts }: LinkEpisode) => total(parts, ({ lostHeartbeats }) => lostHeartbeats);
-const retransmits = ({ tcpRetransmits }: TimedSample) => tcpRetransmits;
 const recordedEnd = ({ sender, receiver }: LinkEpisode) => (isFlightRecordUnread(sender) ? receiver : sender);
-const resentOn = (link: LinkEpisode) => total(itemsDuring(recordedEnd(link).samples, link), retransmits);
+const resentOn = (link: LinkEpisode) => total(itemsDuring(recordedEnd(link).samples, link), retransmitsOfLoss);
 const isLossy = (link: LinkEpisode) => interruptionOf(link).isLossy(resentOn(link));
 
 /** TCP sends lost packets again, so their share is unknown unless heartbeats were lost for good. */
@@ -49,7 +43,7 @@ function lossOn(links: readonly LinkEpisode[]): { lossRatio?: number } {
 function seenFromOneEnd(facts: IndexedIncidentFacts): LinkEpisode[] {
   return directedLinksOf(facts).flatMap(({ sender, receiver, reports }) => {
     if (!isFlightRecordUnread(sender) || sender.present?.shortage) return [];
-    const usualRetransmits = lowerQuartile(receiver.samples, retransmits) ?? 0;
+    const usualRetransmits = lowerQuartile(receiver.samples, ({ tcpRetransmits }) => tcpRetransmits) ?? 0;
     const late = reports
       .filter((report) => (report.silentMs ?? 0) <= MAX_PEER_SILENCE_MS && !wasNodeDown(receiver, report))
       .map((report) => ({ ...report, pauseMs: longestPauseMs(receiver, report) }))
@@ -57,7 +51,11 @@ function seenFromOneEnd(facts: IndexedIncidentFacts): LinkEpisode[] {
     return episodesOf(late, LASTING_LOSS_MS).flatMap((episode) => {
       const link = new LinkInterruption(usualRetransmits);
       for (const part of episode.parts)
-        link.add(part, [part.fromUnixMs, part.toUnixMs], median(itemsDuring(receiver.samples, part), retransmits) ?? 0);
+        link.add(
+          part,
+          [part.fromUnixMs, part.toUnixMs],
+          median(itemsDuring(receiver.samples, part), retransmitsOfLoss) ?? 0,
+        );
       return link.provesLoss ? { ...episode, sender, receiver } : [];
     });
   });
@@ -94,7 +92,7 @@ export const linkLossyRule: CauseRule = {
         return chartEvidence(
           link,
           nodeSeriesKeys([sender, receiver], 'slowestPeerMs'),
-          `${missed}; ${recordedEnd(link).hostName} retransmitted ${resentOn(link)} TCP segments.`,
+          `${missed}; ${recordedEnd(link).hostName} retransmitted ${total(itemsDuring(recordedEnd(link).samples, link), (one) => one.tcpRetransmits)} TCP segments.`,
         );
       });
       return {
