@@ -14,7 +14,7 @@ export interface QuorumStatus {
   readonly size: number;
   /** null: no reporting node leads or knows a leader. */
   readonly leader: BelievedLeader | null;
-  /** Voters that lead or follow, and vote. Without a leader, those that reach a quorum. */
+  /** Voters that lead or follow, and vote. During an election, those that reach a quorum. */
   readonly working: readonly number[];
   /** Further voters that do not report, but that work according to their peers. */
   readonly vouchedFor: readonly number[];
@@ -39,11 +39,12 @@ export function quorumStatusOf(known: Known): QuorumStatus {
   const reign = reigns[0] ?? { leader: null, working: connected, vouchedFor: [] };
   const certain = reign.leader === null ? [] : [...reign.working, ...reign.vouchedFor];
   const atBest = new Set([...certain, ...mayWorkUnseen(known, reign)]);
-  return {
-    ...reign,
-    size,
-    hasQuorum: atBest.size >= size || reachableUnreportedNodes(known).length > 0 ? null : false,
-  };
+  if (atBest.size >= size || reachableUnreportedNodes(known).length > 0) return { ...reign, size, hasQuorum: null };
+  // During an election, one report may still name the previous leader, or already the next. No quorum is lost.
+  const isElecting =
+    connected.length >= size &&
+    voting.some((node) => connected.includes(node.memberSlot) && reign.leader && !follows(node, reign.leader));
+  return { ...reign, ...(isElecting && { working: connected, vouchedFor: [] }), size, hasQuorum: false };
 }
 
 /** True if the node reports, and stores what it is asked to. */

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { clusterStatusOf, isServing } from './cluster-status.ts';
 import { type Change, observedExample } from './observed-under-test.ts';
+import { healthVerdictOf } from './verdict.ts';
 
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
 const unheard: Change = { ageMs: 60_000 };
@@ -29,4 +30,20 @@ it.each([
 it('the quorum is unknown if one node of three works and the others do not report', () => {
   const status = statusOf(1, 3, unheard);
   expect(isServing(status)).toBeNull();
+});
+
+const conditionsOf = (change: Record<number, Change>) =>
+  healthVerdictOf(clusterStatusOf(observedExample({ voters: 3, change }))).findings.map(({ condition }) => condition);
+
+it('samples from before and during an election show no lost quorum', () => {
+  const electing: Change = { sample: { role: 'follower', believedLeader: 0, leaderBallot: 0 } };
+  expect(conditionsOf({ 1: electing, 3: electing })).toEqual(['noLeader']);
+  expect(isServing(clusterStatusOf(observedExample({ voters: 3, change: { 1: electing, 3: electing } })))).toBe(false);
+  expect(conditionsOf({ 1: stopped, 3: stopped })[0]).toBe('noQuorum');
+});
+
+it('late heartbeats from a host that is short of CPU are not called packet loss', () => {
+  const receiver: Change = { sample: { lossyLinks: [{ memberSlot: 2, isProven: true }] } };
+  expect(conditionsOf({ 1: receiver })).toContain('packetsLost');
+  expect(conditionsOf({ 1: receiver, 2: { isHostBusy: true } })).not.toContain('packetsLost');
 });

@@ -58,6 +58,10 @@ export function clusterStatusOf(all: ObservedCluster): ClusterStatus {
   const voters = configuration?.voters ?? voting.map(slotOf);
   const evidence = members.map((member) => nodeEvidenceOf(member, observed));
   const { size, leader, working, vouchedFor } = quorumStatusOf({ voters, nodes: evidence });
+  // Changes count only on nodes that follow the leader, even during an election.
+  const following = voting.filter(
+    (member) => working.includes(member.memberSlot) && (!leader || follows(member, leader)),
+  );
   const cut = new CutLinks(possiblyActiveFaults(observed.faults).flatMap((fault) => fault.links));
   return {
     ...observed,
@@ -70,7 +74,7 @@ export function clusterStatusOf(all: ObservedCluster): ClusterStatus {
     cut,
     evidence,
     leader,
-    working: leader === null && working.length === 0 ? largestGroup(voting, cut, size) : working,
+    working: leader === null && working.length === 0 ? largestGroup(voting, cut, size) : following.map(slotOf),
     vouchedFor,
     certificatesExpireAtUnixMs: firstExpiry(members, observed.certificatesExpireAtUnixMs),
     possiblyAlive: voting.filter((member) => member.alive !== false).map(slotOf),

@@ -31,11 +31,12 @@ export function describeQuorum(status: ClusterStatus): string[] {
 
 function margin(status: ClusterStatus): string {
   const { members, leader, voters, quorumSize } = status;
-  const working = [...status.working, ...status.vouchedFor];
+  const { quorum } = healthVerdictOf(status).situation;
+  const working = [...new Set([...status.working, ...quorum.working, ...status.vouchedFor])];
   const spare = working.length - quorumSize;
   const need = `writes need ${quorumSize}`;
   const nodes = `of ${voters.length} nodes`;
-  if (healthVerdictOf(status).situation.quorum.hasQuorum === null)
+  if (quorum.hasQuorum === null)
     return voters.length === 1
       ? "This console cannot confirm that the cluster's only node is working."
       : `This console sees ${working.length} ${nodes} working, ${need}.`;
