@@ -29,6 +29,8 @@ export interface ClientEffect extends CauseEvidence {
   readonly totalMs?: number;
   /** The combined period of this effect and the effects that adjoin it. Set only if that period is much longer. */
   readonly impact?: Period;
+  /** The refused connections may be those of a port scan, so it is unknown whether a client was affected. */
+  readonly mayBeStranger?: true;
   /** Requests succeeded, but late. */
   readonly isSlowness?: true;
   /** Most writes were late, not just a few. Such a slowdown counts as time in which clients were affected. */
@@ -78,7 +80,7 @@ export interface DetectedCause extends Period, Omit<CauseSign<NodeIncidentFacts>
   /** Replaces the catalog's advice with one that only a console can give, as in the status. */
   readonly advice?: Advice | undefined;
   /** What the cause did to clients, if that does not show in the progress of the log: "Puts were refused". */
-  readonly harm?: { readonly text: string; readonly reach: EffectReach };
+  readonly harm?: Pick<ClientEffect, 'text' | 'reach' | 'mayBeStranger'>;
 }
 
 export interface CauseRule {

@@ -189,3 +189,28 @@ test.each<[string, () => void]>([
     affectedMs: 2000,
   });
 });
+
+test('a killed node whose clients did not move is the effect, and not a few slow commits meanwhile', () => {
+  end(3, 'killed');
+  suffer([1], { commitP99Ms: 211 });
+  expect(effect()).toBe('Writes through node-3 stopped for 10 s from 14:02:20.');
+});
+
+test('an outage names the leader from before it, also if no record names one at its start', () => {
+  for (const slot of [1, 2]) end(slot, 'killed');
+  suffer([3], { hasQuorum: 0, believedLeader: 0, writes: 0, decidedUpTo: 600 });
+  for (const { samples } of facts.nodes)
+    for (const sample of samples) {
+      if (sample.atUnixMs > at(30)) Object.assign(sample, { believedLeader: 3, leaderBallot: 9 });
+      else if (sample.atUnixMs > at(17)) sample.believedLeader = 0;
+    }
+  expect(explainIncident(facts).sentence).toMatch(/node-1 on db1 \(the leader\).*node-3 took over leadership/);
+  for (const { samples } of facts.nodes) for (const sample of samples.slice(0, 18)) sample.believedLeader = 0;
+  expect(explainIncident(facts).sentence).not.toContain('leader');
+});
+
+test('the period of a closed incident has the duration of that incident, as its bundle shows it', () => {
+  stopWrites(20, 10);
+  facts.incidents = [{ clusterId: facts.clusterId, beganAtUnixMs: at(22), endedAtUnixMs: at(30) }];
+  expect(summary().affectedMs).toBe(8000);
+});

@@ -80,7 +80,9 @@ export function clientEffectsOf(
   counts: (effect: ClientEffect) => boolean = () => true,
 ): ClientEffect[] {
   const link = chart(facts, 'writesPerSecond');
-  const harms = [...Map.groupBy(found, ({ harm }) => `${harm?.text} ${harm?.reach}`).values()].flatMap((same) =>
+  const harms = [
+    ...Map.groupBy(found, ({ harm }) => `${harm?.text} ${harm?.reach} ${harm?.mayBeStranger}`).values(),
+  ].flatMap((same) =>
     episodesOf(same, 0).flatMap(({ parts: [first], ...period }) =>
       first?.harm ? { ...period, ...first.harm, cause: first.name, link } : [],
     ),
@@ -128,8 +130,12 @@ function stops(facts: IndexedIncidentFacts): ClientEffect[] {
         .filter(isNoticeable),
     );
   const cutOff = feltOf(({ samples }) => samples.filter(({ hasQuorum }) => hasQuorum === 0));
-  // A down node's clients are refused at once and are free to switch, so slow commits are worse.
-  const away = feltOf(({ absences }) => absences).map((one) => ({ ...one, reach: 'requests' as const }));
+  // A down node's clients are refused at once and are free to switch, so commits that stay slow are worse.
+  const away = feltOf(({ absences }) => absences).map((one) => {
+    const slowestMs = highest(facts.nodes, ({ samples }) => median(itemsDuring(samples, one), commitP99MsOf)) ?? 0;
+    const staysSlow = slowestMs >= SLOW_COMMIT_THRESHOLD_MS.atMost;
+    return { ...one, reach: staysSlow ? ('requests' as const) : ('clients' as const) };
+  });
   const interruptions = new Map(
     facts.nodes.map((node) => {
       const own = [...stalls, ...cutOff].filter((one) => one.node === node);
@@ -397,9 +403,19 @@ function betweenDecisions(facts: IndexedIncidentFacts, period: Period): Period[]
     );
 }
 
-/** The leaders during the period, in chronological order. */
+/** The last sample before the period that names a leader. A frozen or cut-off node records none. */
+export function lastLedSampleBefore(facts: IndexedIncidentFacts, { fromUnixMs }: Period): TimedSample | undefined {
+  return samplesIn(facts, periodEndingAt(fromUnixMs, RECENT_WRITES_MS))
+    .filter(({ believedLeader, toUnixMs }) => believedLeader && toUnixMs <= fromUnixMs)
+    .sort((a, b) => (a.leaderBallot ?? 0) - (b.leaderBallot ?? 0) || a.toUnixMs - b.toUnixMs)
+    .at(-1);
+}
+
+/** The leaders from the period's start to its end, in chronological order. */
 export function leadersIn(facts: IndexedIncidentFacts, period: Period): NodeIncidentFacts[] {
-  return samplesIn(facts, widenPeriod(period, MIN_STOP_MS))
+  const wide = widenPeriod(period, MIN_STOP_MS);
+  return [lastLedSampleBefore(facts, wide) ?? [], samplesIn(facts, wide)]
+    .flat()
     .sort((a, b) => (a.leaderBallot ?? 0) - (b.leaderBallot ?? 0))
     .flatMap(({ believedLeader }) => facts.nodes.find(({ memberSlot }) => memberSlot === believedLeader) ?? [])
     .filter((node, at, all) => node !== all[at - 1]);

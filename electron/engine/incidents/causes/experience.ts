@@ -36,6 +36,7 @@ import { mainLoadSource } from './load-source.ts';
 
 const BASELINE_MS = 15_000;
 const RISE_RATIO = 4;
+const DROPPED_RATIO = 0.75;
 const MAX_CLIENTS = 5;
 
 const errorFigures = callOutcomeNames
@@ -65,6 +66,13 @@ export function totalRateIn(
 }
 
 export const baselinePeriodBefore = ({ fromUnixMs }: Period) => periodEndingAt(fromUnixMs - 1, BASELINE_MS);
+
+/** Whether clients were served just before the period, and much less during it. */
+export function hasServiceDropped(facts: IndexedIncidentFacts, period: Period): boolean {
+  const rateIn = (when: Period) => totalRateIn(facts, when, (one) => one.servedClients && one.okCalls);
+  const before = rateIn(baselinePeriodBefore(period));
+  return before * (BASELINE_MS / 1000) >= MIN_REPEATED_FAILURES && rateIn(period) < DROPPED_RATIO * before;
+}
 
 /** Whether requests timed out, however few, although none did just before. */
 export function hasNewTimeouts(facts: IndexedIncidentFacts): boolean {

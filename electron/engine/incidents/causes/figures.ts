@@ -64,10 +64,13 @@ export function incidentFiguresOf(
     value: `${facts.isCut(one) ? 'over ' : caveat && 'at least '}${periodDurationText(periodEndingAt(0, ms))}`,
     note: [facts.goesOn(one) ? 'so far' : note, caveat].filter(Boolean).join('; '),
   });
-  const ownMs = effect ? Math.max(periodMs(period), effect.totalMs ?? 0) : 0;
-  const own = effect
-    ? lasting(CLIENTS_AFFECTED_LABEL, period, incident && describeExcess(period, incident), ownMs)
-    : { label: CLIENTS_AFFECTED_LABEL, value: 'none recorded', note: caveat };
+  const isUncertain = effect?.mayBeStranger === true;
+  const ownMs = effect && !isUncertain ? Math.max(periodMs(period), effect.totalMs ?? 0) : 0;
+  const own = isUncertain
+    ? { label: CLIENTS_AFFECTED_LABEL, value: 'unknown', note: 'the failed connections may be a port scan' }
+    : effect
+      ? lasting(CLIENTS_AFFECTED_LABEL, period, incident && describeExcess(period, incident), ownMs)
+      : { label: CLIENTS_AFFECTED_LABEL, value: 'none recorded', note: caveat };
   // What goes on after a closed incident belongs to another.
   const exposed = clipPeriods(periodsWithoutRedundancy(facts), {
     fromUnixMs: -Infinity,
@@ -81,7 +84,9 @@ export function incidentFiguresOf(
   const usualMs =
     shifts.find(({ signal }) => signal.name === 'commitP99Ms')?.before ?? typicalValueIn(facts, commitP99MsOf);
   const figures = [
-    overview ? totalDurationFigure(overview, caveat !== '') : own,
+    overview && (overview.affectedMs > 0 || !effect)
+      ? totalDurationFigure(overview, caveat !== '' || isUncertain)
+      : own,
     ...failuresOf([...new Set([...samples, ...samplesIn(facts, whole)])], samplesWithin(facts, period), {
       failedInEffect: total(samples, failedCallCount),
       unseen: isPartial || down.length > 0 ? nodeNamesOf(down) : null,
@@ -108,7 +113,7 @@ export function incidentFiguresOf(
     impact: {
       clientsAffectedMs: Math.round(overview?.affectedMs ?? ownMs),
       withoutRedundancyMs: Math.round(withoutRedundancyMs),
-      isLowerBound: caveat !== '' || facts.isCut(period),
+      isLowerBound: caveat !== '' || isUncertain || facts.isCut(period),
     },
   };
 }

@@ -51,7 +51,11 @@ export function incidentOverviewOf(
     effects.filter((one) => continues(one) && isOther(one) && (one.cause || !continues(main))),
   );
   const count = episodesOf([main, ...effects, ...failures, ...(notable.stored ?? [])], SAME_PROBLEM_MS).length;
-  const felt = [...(main.isFelt ? [main] : []), ...effects, ...(notable.stored ?? []).filter(({ isFelt }) => isFelt)];
+  const felt = [
+    ...(main.isFelt ? [main] : []),
+    ...effects.filter(({ mayBeStranger }) => !mayBeStranger),
+    ...(notable.stored ?? []).filter(({ isFelt }) => isFelt),
+  ];
   const affectedMs = total(episodesOf(felt, 0), periodMs);
   return count === 1 && ongoing === null ? null : { count, ongoing, affectedMs };
 }

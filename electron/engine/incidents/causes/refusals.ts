@@ -39,6 +39,7 @@ import { total } from '../../../shared/statistics.ts';
 import { isTrafficFromBacklog } from './backlog.ts';
 import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from './cause.ts';
 import { dominantTrafficSource, trafficInPeriod } from './culprits.ts';
+import { hasServiceDropped } from './experience.ts';
 import { type IndexedIncidentFacts, type NodeIncidentFacts, type TimedSample, TRAFFIC_WINDOW_MS } from './facts.ts';
 import {
   admittedCalls,
@@ -59,6 +60,9 @@ const FLOOD_RATE = 50;
 const SERVED_RATIO = 0.25;
 /** A count of refusals is given with a method or a prefix only if that has this share of them. */
 const NEARLY_ALL_RATIO = 0.9;
+
+/** Whoever is refused like this has shown no certificate. */
+const ANONYMOUS: ReadonlySet<string> = new Set<HandshakeRefusal>(['protocol', 'aborted', 'noCertificate']);
 
 const isHandshake = (kind: CountedRefusal): kind is HandshakeRefusal => kind in handshakeRefusals;
 
@@ -133,6 +137,7 @@ function findRefusals(
     const isSteady = arePersistent(count, failingMs) && failingMs >= periodMs(episode) / 2;
     if (isCommon && !isLasting && (who === null || !isSteady)) return [];
     const isEveryone = !wereOthersServed(facts, episode);
+    const mayBeStranger = ANONYMOUS.has(kind) && !hasServiceDropped(facts, episode);
     const isSpare =
       kind === 'aborted' &&
       !isLasting &&
@@ -154,9 +159,14 @@ function findRefusals(
       text: `${who ?? 'clients'} ${who === null ? 'were' : 'was'} refused ${occurrenceCountText(count)}${what}`,
       remark: why,
       ...(brief && { briefs: [brief] }),
-      harm: isEveryone
-        ? { text: 'No client was served', reach: 'everyone' }
-        : { text: `Some ${isCall ? 'requests' : 'connections'} failed`, reach: isLasting ? 'clients' : 'requests' },
+      harm:
+        isEveryone && !mayBeStranger
+          ? { text: 'No client was served', reach: 'everyone' }
+          : {
+              text: `Some ${isCall ? 'requests' : 'connections'} failed`,
+              reach: isLasting ? 'clients' : 'requests',
+              ...(mayBeStranger && { mayBeStranger }),
+            },
       details: flooder && (fix || flood) ? { demand: clientDemandOf(flooder, episode, fix) } : { demand, step },
     };
   });

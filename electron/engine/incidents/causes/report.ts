@@ -56,7 +56,11 @@ export function incidentReportOf(facts: IndexedIncidentFacts, findings: Findings
   const [largest] = deletions;
   const overview =
     period && !findings.incident
-      ? incidentOverviewOf(facts, { ...toPeriod(period), isFelt: effect !== null }, findings.notable)
+      ? incidentOverviewOf(
+          facts,
+          { ...toPeriod(period), isFelt: effect !== null && !effect.mayBeStranger },
+          findings.notable,
+        )
       : null;
   const titles =
     largest && !effect

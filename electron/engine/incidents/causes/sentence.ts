@@ -3,7 +3,7 @@ import { formatList } from '../../../../cluster-node/shared/contract/common/word
 import type { Period } from '../../../contract/basics/period.ts';
 import type { ClientEffect, DetectedCause } from './cause.ts';
 import { describeDeletedKeyCount, massDeletionsIn } from './deletions.ts';
-import { describeEffect, describeLeadership, leadersIn } from './effect.ts';
+import { describeEffect, describeLeadership, lastLedSampleBefore, leadersIn } from './effect.ts';
 import { hasNewTimeouts } from './experience.ts';
 import { type IndexedIncidentFacts, type NodeIncidentFacts, SAMPLE_SKEW_MS } from './facts.ts';
 import { describeSilentNodes } from './words.ts';
@@ -29,7 +29,8 @@ export function incidentSummarySentence(
 ): string {
   if (effect === null) return withoutEffect(facts, [...reasons, ...beside], isOpen);
   const what = describeEffect(facts, effect);
-  const leaders = effect.cause ? [] : leadersIn(facts, effect);
+  // If the leader at the start is unknown, the first one in the records may have been elected afterwards.
+  const leaders = effect.cause || !lastLedSampleBefore(facts, effect) ? [] : leadersIn(facts, effect);
   const clausesOf = clauseWriter(facts, effect, leaders[0]);
   if (isOpen)
     return `${what}, and the cause is not known${beside.length > 0 ? `; the records show only that ${clausesOf(beside)}` : ''}.`;

@@ -244,3 +244,28 @@ test('the cause that opened an incident is listed first, and is kept even if the
   facts.incidents = [{ ...incident, cause: { name: 'slowDisk', nodes: [node(3).name], text: '' } }];
   expect(named()).toContain('slowDisk 3');
 });
+
+test("a host's retransmissions around two outages are not taken for loss between clients and nodes", () => {
+  set({ tcpRetransmits: 3 }, 18, 61);
+  for (const from of [21, 46]) {
+    set({ abandonedCalls: 2 }, from, from + 5);
+    for (const { samples } of facts.nodes)
+      for (const sample of samples.slice(from, from + 5))
+        Object.assign(sample, { hasQuorum: 0, okCalls: 0, writes: 0 });
+  }
+  facts.toUnixMs = at(60);
+  expect(named()).not.toContain('clientNetwork');
+});
+
+test.each([
+  ['while the usual clients are served', {}, {}, ['Some connections failed', 'unknown']],
+  ['at an idle cluster', { okCalls: 0, servedClients: 0 }, {}, ['Some connections failed', 'unknown']],
+  ['in place of the usual requests', {}, { okCalls: 0, servedClients: 0 }, ['No client was served', '20 s']],
+])('connections without TLS %s affect clients only if fewer are served', (_, always, meanwhile, wanted) => {
+  for (const { samples } of facts.nodes)
+    for (const [second, sample] of samples.entries())
+      Object.assign(sample, always, second > 20 && second <= 40 && meanwhile);
+  set({ protocolHandshakes: 1 });
+  const { report } = explainIncident(facts);
+  expect([report?.effect, report?.figures[0]?.value]).toEqual(wanted);
+});

@@ -1,8 +1,17 @@
 /** Problems that only clients feel, while every node is healthy. Each is a lasting rise in what the nodes count for clients. */
 import { clientIdentityOf } from '../../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { ClientEventKind } from '../../../../../cluster-node/shared/contract/clients/client-events.ts';
+import { peerSilenceLimitMs } from '../../../../../cluster-node/shared/judgement/detectors/links.ts';
 import type { Period } from '../../../../contract/basics/period.ts';
-import { itemsDuring, periodEndingAt, periodMs, toPeriod, overlapMs, widenPeriod } from '../../../../shared/periods.ts';
+import {
+  itemsDuring,
+  mergePeriods,
+  periodEndingAt,
+  periodMs,
+  toPeriod,
+  overlapMs,
+  widenPeriod,
+} from '../../../../shared/periods.ts';
 import { type ValueGetter, highest, median, total } from '../../../../shared/statistics.ts';
 import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from '../cause.ts';
 import { clientConflictsIn } from '../conflicts.ts';
@@ -45,6 +54,8 @@ interface Trouble {
     rise: Rise,
   ) => string | Pick<DetectedCause, 'text' | 'advice'> | null;
   readonly symptomOf?: DetectedCause['symptomOf'];
+  /** The times in which the counters rise for other reasons. */
+  readonly ignoredIn?: (facts: IndexedIncidentFacts) => Period[];
 }
 
 /** A slow cluster also makes clients collide, give up and lose leases. */
@@ -61,13 +72,16 @@ const SLOW_CLUSTER = [
   'clientNetwork',
 ] as const;
 
-function ruleFor({ kinds, counted, effect, describe, symptomOf = [] }: Trouble): CauseRule {
+function ruleFor({ kinds, counted, effect, describe, symptomOf = [], ignoredIn }: Trouble): CauseRule {
   const countIn = (sample: TimedSample) => total(kinds, (kind) => sample[kind]);
   return {
     explainsNothing: true,
     find: (facts) =>
       kinds
-        .flatMap((kind) => risingEpisodes(facts, (sample) => sample[kind]))
+        .flatMap((kind) => {
+          const ignored = ignoredIn?.(facts) ?? [];
+          return risingEpisodes(facts, (sample) => (itemsDuring(ignored, sample).length > 0 ? 0 : sample[kind]));
+        })
         .sort((a, b) => b.count - a.count)
         .flatMap((rise) => {
           const events = clientEventsIn(facts, rise).filter((row) => kinds.some((kind) => kind === row.kind));
@@ -110,6 +124,17 @@ const hasSlowed = (facts: IndexedIncidentFacts, rise: Period) => hasGrown(facts,
 
 const signsOfLoss = (one: TimedSample) => (one.tcpRetransmits ?? 0) + (one.tcpOutOfOrder ?? 0);
 
+/** A host retransmits to a peer that is gone, and clients give up during an outage and for a while after it. */
+function periodsWithSilentPeer({ nodes, electionTimeoutMs }: IndexedIncidentFacts): Period[] {
+  const isSilent = ({ silentMs }: TimedSample['peers'][number]) =>
+    (silentMs ?? 0) > peerSilenceLimitMs(electionTimeoutMs);
+  const troubled = nodes.flatMap(({ samples, absences }) => [
+    ...absences,
+    ...samples.filter(({ peers, hasQuorum }) => hasQuorum === 0 || peers.some(isSilent)),
+  ]);
+  return mergePeriods(troubled.map((one) => widenPeriod(one, NOTICE_MS)));
+}
+
 /** The mean of the slowest quarter. Retransmitted requests arrive in bursts, so the overall mean hides a loss. */
 function servedWhenSlow(samples: readonly TimedSample[]): number {
   const sorted = samples.flatMap(({ okCalls }) => okCalls ?? []).sort((a, b) => a - b);
@@ -138,6 +163,7 @@ export const clientCauseRules = {
       counted: 'TCP retransmissions, out-of-order segments or broken client connections',
       effect: 'Some requests were delayed or lost',
       symptomOf: ['clientsLoad', 'clientHoarding', 'packetsCorrupted', 'largePacketsLost'],
+      ignoredIn: periodsWithSilentPeer,
       describe: (facts, rise) => {
         const silentMs = ({ peers }: TimedSample) => highest(peers, (peer) => peer.silentMs);
         if (hasGrown(facts, rise, silentMs) || Math.max(...typicalIn(facts, rise, silentMs)) > PATIENT_MS) return null;
