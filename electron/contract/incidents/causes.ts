@@ -118,6 +118,8 @@ export const incidentFactsSchema = z.object({
       why: stringOf('text').nullable(),
       /** Missing for a part of an operation. */
       hasSucceeded: z.boolean().optional(),
+      /** The operation made the cluster a standby, so it was not meant to serve clients. */
+      isWithoutClients: z.boolean().optional(),
       ...period,
     }),
   ),
@@ -131,7 +133,9 @@ export const incidentFactsSchema = z.object({
       incidentSchema
         .pick({ clusterId: true, beganAtUnixMs: true, endedAtUnixMs: true, cause: true, lastErrors: true })
         .extend(
-          incidentSchema.pick({ hostId: true, kind: true, title: true, text: true, symptoms: true }).partial().shape,
+          incidentSchema
+            .pick({ hostId: true, kind: true, title: true, text: true, symptoms: true, servedAgainAtUnixMs: true })
+            .partial().shape,
         ),
     )
     .optional(),

@@ -109,6 +109,7 @@ export function operatorActionsDuring(
   { clusterId, ...period }: Omit<ExplainIncidentRequest, 'timeZone'>,
 ): IncidentFacts['acts'] {
   const faults = store.listFaults(clusterId);
+  const asStandby = store.getCluster(clusterId)?.beginnings?.filter(({ seed }) => seed.isStandby) ?? [];
   return audit.logs
     .operations(clusterId)
     .toReversed()
@@ -116,7 +117,19 @@ export function operatorActionsDuring(
       const { kind, title, nodeId, why, moves, hasEffect, isOfHosts, startedAtUnixMs: fromUnixMs } = operation;
       const toUnixMs = operationEndTime(operation, clock()) ?? period.toUnixMs;
       if (isOfHosts || !hasEffect || fromUnixMs > period.toUnixMs || toUnixMs < period.fromUnixMs) return [];
-      const act = { kind, title, nodeId, who: describeAuthor(operation), why, fromUnixMs, toUnixMs };
+      const isWithoutClients = asStandby.some(
+        ({ beganAtUnixMs }) => fromUnixMs <= beganAtUnixMs && beganAtUnixMs <= toUnixMs,
+      );
+      const act = {
+        kind,
+        title,
+        nodeId,
+        who: describeAuthor(operation),
+        why,
+        fromUnixMs,
+        toUnixMs,
+        ...(isWithoutClients && { isWithoutClients }),
+      };
       return [{ ...act, hasSucceeded: operation.result === 'succeeded' }, ...subActionsOf(act, moves, faults)];
     });
 }

@@ -36,8 +36,12 @@ export function graceDeadlinesOf(kind: string, endedAtUnixMs: number | null): nu
 /** A cluster at one point in time. */
 export interface PlannedWorkContext {
   readonly atUnixMs: number;
-  /** The cluster's operations. `nodeId` null: on all nodes. */
-  readonly acts: readonly (Period & { readonly kind: string; readonly nodeId: string | null })[];
+  /** The cluster's operations. `nodeId` null: on all nodes. `isWithoutClients`: the cluster is a standby or frozen. */
+  readonly acts: readonly (Period & {
+    readonly kind: string;
+    readonly nodeId: string | null;
+    readonly isWithoutClients?: boolean | undefined;
+  })[];
   readonly nodes: readonly { readonly nodeId: string; readonly hostId: string; readonly isStopped: boolean }[];
   /** When a client was last served. null: never, as far as known. */
   readonly clientAtUnixMs: number | null;
@@ -57,12 +61,12 @@ export function isDueToPlannedWork(
 ): boolean {
   const { ifPlanned } = healthConditions[trouble.condition];
   if (ifPlanned === undefined) return false;
-  return acts.some(({ kind, nodeId, fromUnixMs, toUnixMs }) => {
+  return acts.some(({ kind, nodeId, fromUnixMs, toUnixMs, isWithoutClients }) => {
     if (!plannedKinds.has(kind) || atUnixMs < fromUnixMs) return false;
     const node = nodes.find((one) => one.nodeId === nodeId);
     if (node !== undefined && trouble.hostId !== null && trouble.hostId !== node.hostId) return false;
     if (ifPlanned === 'harmlessIfIdle')
-      return atUnixMs <= toUnixMs && (clientAtUnixMs ?? -Infinity) < fromUnixMs - IDLE_AFTER_MS;
+      return atUnixMs <= toUnixMs && (isWithoutClients || (clientAtUnixMs ?? -Infinity) < fromUnixMs - IDLE_AFTER_MS);
     return atUnixMs <= toUnixMs + (kind === 'nodeStop' && node?.isStopped ? MAINTENANCE_MS : 0);
   });
 }

@@ -120,6 +120,19 @@ describe('during and after an operation of 20 s', () => {
     expect([null, 90_000, 8000].map((ms) => opens(10, 'clusterCreate', served(ms)).length)).toEqual([0, 0, 1]);
   });
 
+  it('the way back is no outage, although the frozen cluster had clients just before', () => {
+    const { cluster } = observedExample({ voters: 3 });
+    const sides = {
+      source: { name: 'orders', clusterId: cluster.clusterId },
+      standby: { name: 'b', clusterId: 'c-2' },
+    };
+    const operation = { kind: 'clusterRestore', nodeId: null, startedAtUnixMs: NOW - 1000, endedAtUnixMs: NOW + 1000 };
+    const change = { 1: { sample: { serving: { servedMsAgo: 8000 } } } as Change, 2: stopped, 3: stopped };
+    const frozen = { ...cluster, pairs: [{ ...sides, sinceUnixMs: 0, stage: 'promoted' as const }] };
+    expect(titles(change, { cluster: frozen, operations: [operation as LoggedOperation] })).toEqual([]);
+    expect(titles(change, { cluster: frozen })).toContain('bad orders has no quorum');
+  });
+
   it('a stopped node is in maintenance for ten minutes, but another that fails meanwhile is not', () => {
     expect([500, 700].map((second) => opens(second, 'nodeStop', { 3: stopped }).length)).toEqual([0, 1]);
     expect(opens(500, 'nodeStop', { 2: failed, 3: stopped })).toContain('warn node-2 of orders is down');

@@ -98,15 +98,23 @@ function isInMaintenance(trouble: HealthProblem, { clusterId, maintenance, nodes
 }
 
 function circumstancesOf(cluster: ClusterView, atUnixMs: number, { observedOf, trendOf }: Sources): PlannedWorkContext {
+  const isWithoutClients = cluster.pair?.role === 'standby' || cluster.pair?.role === 'frozen';
   const acts = (observedOf(cluster).operations ?? []).map((operation) => ({
     kind: operation.kind,
     nodeId: operation.nodeId,
+    isWithoutClients,
     fromUnixMs: operation.startedAtUnixMs,
     toUnixMs: operationEndTime(operation, atUnixMs) ?? atUnixMs,
   }));
   // The cluster may be created as part of a larger operation, which does not name the cluster.
   if (cluster.lifecycle === 'provisioning')
-    acts.push({ kind: 'clusterCreate', nodeId: null, fromUnixMs: cluster.createdAtUnixMs, toUnixMs: atUnixMs });
+    acts.push({
+      kind: 'clusterCreate',
+      nodeId: null,
+      isWithoutClients,
+      fromUnixMs: cluster.createdAtUnixMs,
+      toUnixMs: atUnixMs,
+    });
   const nodes = cluster.nodes.map(({ nodeId, hostId, condition }) => ({
     nodeId,
     hostId,
