@@ -170,8 +170,10 @@ export class AlertTable {
   #see(key: string, trouble: LocatedHealthProblem, input: AlertTableInput): void {
     const known = this.#alerts.get(key);
     if (known?.endedAtUnixMs === null && known.recurredAtUnixMs === undefined) {
-      // An outage that ends with an election is still recorded as a lost quorum.
+      // An outage that ends with an election is still recorded as a lost quorum. After a healthy spell, which an alert
+      // that has relapsed outlasts, the trouble is a new one.
       const wasWorse =
+        input.nowMs - (this.#sighted.get(key)?.nowMs ?? input.nowMs) < input.afterMs &&
         (!isOutage(trouble) || trouble.condition === 'noLeader') &&
         healthConditionNames.indexOf(known.finding ?? known.condition) <
           healthConditionNames.indexOf(trouble.condition);

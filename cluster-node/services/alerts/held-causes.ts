@@ -20,12 +20,12 @@ interface Followed {
 export class HeldCauses {
   readonly #followed = new Map<string, Followed>();
 
-  /** Call it for each poll. A problem that has been gone for `afterMs` starts again without a cause. */
+  /** Call it for each poll. A problem starts again without a cause after half of `afterMs`, when its incident ends. */
   take(
     found: readonly LocatedHealthProblem[],
     { nowMs, afterMs, keyOf }: { nowMs: number; afterMs: number; keyOf: (one: LocatedHealthProblem) => string },
   ): LocatedHealthProblem[] {
-    for (const [key, { seenAtMs }] of this.#followed) if (nowMs - seenAtMs > afterMs) this.#followed.delete(key);
+    for (const [key, { seenAtMs }] of this.#followed) if (nowMs - seenAtMs > afterMs / 2) this.#followed.delete(key);
     return found.map((trouble) => {
       const key = keyOf(trouble);
       const followed = this.#followed.get(key) ?? {
@@ -49,7 +49,7 @@ function withHeldCause(trouble: LocatedHealthProblem, followed: Followed): Locat
     followed.sightings = withSighting(followed.sightings, seen);
     troubles.set(name, trouble);
   }
-  const held = heldCauseOf(followed.sightings, { fromUnixMs: sinceMs, toUnixMs: seenAtMs });
+  const held = heldCauseOf(followed.sightings, { ...trouble, fromUnixMs: sinceMs, toUnixMs: seenAtMs });
   const latest = followed.sightings.findLast((one) => one.name === name);
   const isReplaced = latest !== undefined && name !== held?.name && isLastingSighting(latest);
   if (held === undefined) return isReplaced ? { ...trouble, news: [...(trouble.news ?? []), latest.name] } : trouble;

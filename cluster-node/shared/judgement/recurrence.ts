@@ -4,6 +4,7 @@
  */
 import { isOutage } from '../contract/common/conditions.ts';
 import { formatDuration, roundDuration } from '../contract/common/wording.ts';
+import { canExplainTrouble } from './causes/explains.ts';
 import { healthConditionNames, healthConditions } from './judge.ts';
 import type { HealthProblem } from './health-problem.ts';
 
@@ -105,14 +106,17 @@ function seriesOf<One extends Spell>(all: readonly One[], unitMs: number): One[]
   return found;
 }
 
-/** Episodes without a cause count towards the next cause, or else the last, unless they recur by themselves. */
+/** Episodes without a cause count towards the next cause, or else the last, unless they recur by themselves or it cannot explain them. */
 function causesIn(all: readonly Spell[], unitMs: number): HealthProblem['causeName'][] {
   const causes = all.map(({ trouble }) => trouble.causeName);
   for (let from = 0, to = 0; from < all.length; from = ++to) {
     while (to < all.length && causes[to] === undefined) to += 1;
     if (addingUp(all.slice(from, to), unitMs).length === 0) causes.fill(causes[to] ?? causes[from - 1], from, to);
   }
-  return causes;
+  return all.map(({ trouble }, at) => {
+    const cause = causes[at];
+    return cause && (trouble.causeName || canExplainTrouble(cause, trouble)) ? cause : undefined;
+  });
 }
 
 function overdueAfterMs(spells: readonly Spell[], unitMs: number): number {

@@ -62,6 +62,8 @@ export const MAX_SYMPTOMS = 100;
 /** One continuous trouble. The incident's own fields describe the worst symptom. */
 export const incidentSchema = symptomSchema.extend({
   incidentId: z.number().int(),
+  /** The condition that names the incident, and since when it holds. The cause must explain it. Missing: unknown. */
+  lead: z.object({ condition: stringOf('safe'), sinceUnixMs: unixMsSchema }).optional(),
   /** The cause that every view of the incident shows. Missing: none is known. */
   cause: z
     .object({

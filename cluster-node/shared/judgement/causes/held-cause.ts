@@ -2,6 +2,7 @@
 import type { RecordedPeriod as Period } from '../../contract/calls/recording.ts';
 import { formatList } from '../../contract/common/wording.ts';
 import { causeCatalog, type CauseName } from './catalog.ts';
+import { canExplainTrouble, type Trouble } from './explains.ts';
 import { rankCauses } from './ranking.ts';
 
 /** A period in which the judge named a cause. */
@@ -13,7 +14,7 @@ export interface CauseSighting extends Period {
 
 /** Later sightings cannot replace a cause. */
 const BEGINNING_MS = 60_000;
-/** The slowest detector needs this long. */
+/** The slowest detector needs this long. A cause that is first named later began after its trouble. */
 const DETECTION_MS = 20_000;
 /** A cause that is named for less time may be a passing symptom of another. */
 const LASTING_MS = 8000;
@@ -33,15 +34,17 @@ export function withSighting<One extends CauseSighting>(known: readonly One[], s
   return [...known.filter((one) => one !== last || one.fromUnixMs <= lateUnixMs), seen];
 }
 
-export function heldCauseOf<One extends CauseSighting>(sightings: readonly One[], trouble: Period): One | undefined {
+export function heldCauseOf<One extends CauseSighting>(
+  sightings: readonly One[],
+  trouble: Period & Trouble,
+): One | undefined {
   const endUnixMs = Math.min(trouble.toUnixMs, trouble.fromUnixMs + BEGINNING_MS);
-  const early = sightings.filter(({ fromUnixMs }) => fromUnixMs <= endUnixMs);
+  const early = sightings.filter(({ name, fromUnixMs }) => fromUnixMs <= endUnixMs && canExplainTrouble(name, trouble));
   const lasting = early.filter(isLastingSighting);
   const candidates = early.map((one) => {
     // A cause is there before it is detected, and may stay after its evidence is gone, as when its host stops reporting.
     const isDetectedLate =
-      !causeCatalog[one.name].isAct &&
-      (one === lasting[0] || (lasting.includes(one) && one.fromUnixMs - trouble.fromUnixMs <= DETECTION_MS));
+      !causeCatalog[one.name].isAct && lasting.includes(one) && one.fromUnixMs - trouble.fromUnixMs <= DETECTION_MS;
     const fromUnixMs = isDetectedLate ? trouble.fromUnixMs : one.fromUnixMs;
     const toUnixMs = one === lasting.at(-1) ? endUnixMs : one.toUnixMs;
     return { name: one.name, fromUnixMs, toUnixMs, sighting: one };

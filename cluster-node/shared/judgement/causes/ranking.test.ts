@@ -84,7 +84,7 @@ function heldOver(named: readonly (CauseName | undefined)[]) {
   let sightings: CauseSighting[] = [];
   return named.map((name, second) => {
     if (name) sightings = withSighting(sightings, { name, nodes: [], ...seconds(second, second) });
-    return heldCauseOf(sightings, seconds(0, second))?.name;
+    return heldCauseOf(sightings, { ...seconds(0, second), kind: 'clientsImpaired' })?.name;
   });
 }
 
@@ -103,7 +103,12 @@ test('an early symptom is replaced as the cause by a lasting problem that is det
     { name: 'clientPortBlocked', nodes: [], ...seconds(1, 5) },
     { name: 'linkSlow', nodes: [], ...seconds(6, 68) },
   ] as const;
-  expect(heldCauseOf(sightings, seconds(0, 68))?.name).toBe('linkSlow');
+  expect(heldCauseOf(sightings, { ...seconds(0, 68), kind: 'clientsImpaired' })?.name).toBe('linkSlow');
+});
+
+test('a lasting cause that is first named later than any detector needs is not the cause', () => {
+  const namedFrom = (second: number) => Array.from({ length: 90 }, (_, at) => (at < second ? undefined : 'diskFailed'));
+  expect([18, 30].map((second) => heldOver(namedFrom(second)).at(-1))).toEqual(['diskFailed', undefined]);
 });
 
 test.each(faultKinds)('the fault %s explains only catching up at a node that it does not touch', (kind) => {

@@ -30,6 +30,10 @@ const MINOR_RATIO = 0.25;
 export const beginsWithEffect = (cause: Period, effect: Period) =>
   Math.abs(effect.fromUnixMs - cause.fromUnixMs) < CAUSE_DATING_MS;
 
+/** Whether a cause that is dated `delayMs` after an effect may still have begun with it. */
+export const beginsInTime = (name: CauseName, delayMs: number) =>
+  delayMs < (causeCatalog[name].isAct ? ACT_DATING_MS : CAUSE_DATING_MS);
+
 /** The candidates that account for the effect, the main cause first. Empty: its cause is not known. */
 export function rankCauses<One extends CauseCandidate>(effect: Period, candidates: readonly One[]): One[] {
   const byName = Map.groupBy(candidates, ({ name }) => name);
@@ -68,7 +72,7 @@ export function rankCauses<One extends CauseCandidate>(effect: Period, candidate
 /** How the occurrences of one cause fit the effect. */
 function fitOf(effect: Period, name: CauseName, same: readonly Period[]) {
   const { isAct = false } = causeCatalog[name];
-  const isTimely = same.some((one) => one.fromUnixMs - effect.fromUnixMs < (isAct ? ACT_DATING_MS : CAUSE_DATING_MS));
+  const isTimely = same.some((one) => beginsInTime(name, one.fromUnixMs - effect.fromUnixMs));
   return {
     isTimely,
     isRemedy: isAct && !isTimely,

@@ -7,6 +7,7 @@ import {
 } from '../../../../cluster-node/shared/judgement/causes/diagnosis.ts';
 import { ACT_DATING_MS, FULL_COVERAGE_RATIO } from '../../../../cluster-node/shared/judgement/causes/ranking.ts';
 import type { CauseFinding, IncidentExplanation, IncidentFacts } from '../../../contract/incidents/causes.ts';
+import { effectEndOf, type Incident } from '../../../contract/incidents/incidents.ts';
 import type { Period } from '../../../contract/basics/period.ts';
 import {
   episodesOf,
@@ -37,6 +38,7 @@ import { causeDetailsOf } from './load-source.ts';
 import { mayCauseEffect, notableCauses } from './notability.ts';
 import { hasOpenedIncident, withOpeningFindings } from './opening.ts';
 import type { NotableProblems } from './overview.ts';
+import { ownershipIn } from './ownership.ts';
 import { causeRules } from './registry.ts';
 import { incidentReportOf } from './report.ts';
 import { classifyUndetectedCauses } from './ruled-out.ts';
@@ -55,8 +57,11 @@ interface ClosedIncident extends Period {
   readonly crashes?: readonly Period[] | undefined;
 }
 
+/** `subject`: the one incident that is explained. What belongs to another trouble of that time is only listed. */
+type Question = IncidentFacts & { readonly subject?: Incident };
+
 /** An incident and its effect are measured differently, so their ends can differ by this much. */
-const SAME_TIME_MS = 4000;
+export const SAME_TIME_MS = 4000;
 
 /** An explanation, and what is needed to sum up its period around another main problem. */
 export interface PeriodAnalysis {
@@ -69,16 +74,12 @@ export interface PeriodAnalysis {
  * `timeZone` is for the times in sentences; default: that of this process. `incident`: the times of the closed incident
  * that is explained, which the explanation then repeats.
  */
-export function explainIncident(
-  given: IncidentFacts,
-  timeZone?: string,
-  incident?: ClosedIncident,
-): IncidentExplanation {
+export function explainIncident(given: Question, timeZone?: string, incident?: ClosedIncident): IncidentExplanation {
   return analyzePeriod(given, timeZone, incident).explanation;
 }
 
 /** Takes the parameters of `explainIncident`. */
-export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?: ClosedIncident): PeriodAnalysis {
+export function analyzePeriod(given: Question, timeZone?: string, incident?: ClosedIncident): PeriodAnalysis {
   const indexed = indexIncidentFacts(given, timeZone, { isFinal: incident !== undefined });
   const asked = { clusterId: given.clusterId, ...toPeriod(given) };
   const empty = whyPeriodHasNoData(indexed);
@@ -99,18 +100,21 @@ export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?
   const all = findAllCauses(indexed);
   const sources = withRemediesMarked(withSymptomsFolded(all));
   const facts = incident ? indexed : refocused(indexed, sources);
+  const { isOwnCause, isOwnEffect } = ownershipIn(sources, given.subject);
   const isOfIncident = (one: ClientEffect) =>
-    incident?.crashes?.some((crash) => periodsOverlap(one, widenPeriod(crash, SAMPLE_SKEW_MS))) ?? true;
+    isOwnEffect(one) &&
+    (incident?.crashes?.some((crash) => periodsOverlap(one, widenPeriod(crash, SAMPLE_SKEW_MS))) ?? true);
   const notable = incident
     ? { effects: clientEffectsOf(facts, sources, isOfIncident), findings: sources }
-    : notableCauses(facts, sources);
+    : notableCauses(facts, sources, isOwnEffect);
   const [effect = null, ...lesser] = notable.effects;
   const shifts = findSignalShifts(facts, effect);
   const notableByName = Map.groupBy(notable.findings, ({ name }) => name);
   const isOrdinary = (one: NamedCause) => !notableByName.get(one.name)?.some((other) => periodsOverlap(other, one));
   const distinct = withBurstsFolded(sources, effect);
   const matter = effect ?? facts.asked;
-  const isTimely = (one: NamedCause) => mayCauseEffect(one, matter) && !isOrdinary(one);
+  const isTimely = (one: NamedCause) =>
+    mayCauseEffect(one, matter) && !isOrdinary(one) && (effect !== null || isOwnCause(one));
   const suspects = suspectsOf(facts, distinct.filter(isTimely), effect);
   // If a silent node is a suspect, problems on the nodes that kept running may only be consequences.
   const isBystander = ({ nodes }: NamedCause) =>
@@ -157,7 +161,7 @@ export function analyzePeriod(given: IncidentFacts, timeZone?: string, incident?
     ...deletionFindingsIn(facts, found),
   ];
   const { ruledOut, doubts } = classifyUndetectedCauses(facts, all, effect ?? troubled ?? matter);
-  const shown = effect && alignedEffect(effect, incident ?? openIncidentIn(facts, effect));
+  const shown = effect && alignedEffect(effect, incident ?? incidentTimesIn(facts, effect));
   const explanation: IncidentExplanation = {
     ...asked,
     verdict: isOpen ? 'unknown' : reasons.length + beside.length > 0 ? 'explained' : 'quiet',
@@ -239,13 +243,15 @@ function beyond(main: ClientEffect, lesser: readonly ClientEffect[]): ClientEffe
   return shown.slice(1);
 }
 
-/** The time so far of the open incident that the period was chosen for. */
-function openIncidentIn(
+/** The time, so far, of the incident that the period was chosen for, and that has this effect. */
+function incidentTimesIn(
   { incidents = [], clusterId, focus }: IndexedIncidentFacts,
-  { toUnixMs }: Period,
+  effect: Period,
 ): Period | undefined {
-  const open = incidents.find((one) => one.clusterId === clusterId && one.endedAtUnixMs === null);
-  return open && focus ? { fromUnixMs: open.beganAtUnixMs, toUnixMs } : undefined;
+  return incidents
+    .filter((one) => focus && one.clusterId === clusterId)
+    .map((one) => ({ fromUnixMs: one.beganAtUnixMs, toUnixMs: effectEndOf(one) ?? effect.toUnixMs }))
+    .find((one) => periodsOverlap(one, effect));
 }
 
 /** Snaps an effect's start and end to those of its incident if they are close, so that the same times appear everywhere. */

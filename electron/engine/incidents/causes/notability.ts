@@ -34,16 +34,21 @@ export const mayCauseEffect = ({ fromUnixMs, toUnixMs }: Period, effect: Period)
   periodsOverlap({ fromUnixMs, toUnixMs: toUnixMs + SAMPLE_SKEW_MS }, effect);
 
 /** The effects and findings that are not normal variation. */
-export function notableCauses(facts: IndexedIncidentFacts, found: readonly NamedCause[]) {
+export function notableCauses(
+  facts: IndexedIncidentFacts,
+  found: readonly NamedCause[],
+  counts: (effect: ClientEffect) => boolean,
+) {
   const plain = found.filter((one) => isPlain(facts, one) || isFelt(facts, one));
   const isBrief = (effect: ClientEffect) => effect.isSlowness || (!effect.cause && periodMs(effect) < SAMPLE_SKEW_MS);
   const effects = clientEffectsOf(
     facts,
     found,
     (effect) =>
-      !isBrief(effect) ||
-      plain.some((one) => periodsOverlap(widenPeriod(one, SAMPLE_SKEW_MS), effect)) ||
-      isFelt(facts, effect),
+      counts(effect) &&
+      (!isBrief(effect) ||
+        plain.some((one) => periodsOverlap(widenPeriod(one, SAMPLE_SKEW_MS), effect)) ||
+        isFelt(facts, effect)),
   );
   return {
     effects,

@@ -9,6 +9,7 @@ import type { ClusterView } from '../../../contract/model/model.ts';
 import type { HostHealthMonitor } from '../../monitoring/health/host-health.ts';
 import type { ObservedCluster, IncidentTrends } from '../../monitoring/status/observed-cluster.ts';
 import type { IncidentDeps } from './period-activity.ts';
+import { presentCausesOf } from './pure/incident-log.ts';
 import type { SymptomLog } from './pure/symptom-log.ts';
 import { clustersToCheckForIncidents, currentProblems } from './pure/troubles.ts';
 import { incidentSearchOverlapMs, FLIGHT_RECORDER_LAG_MS, FlightRecordSearch } from './record-search.ts';
@@ -97,12 +98,12 @@ export class IncidentMonitor {
   }
 
   /** Keeps the status from being green while an incident is open, and gives it the incident's cause. */
-  #openTrends(cluster: ClusterView, { symptoms, recurring }: SymptomLog): IncidentTrends {
+  #openTrends(cluster: ClusterView, log: SymptomLog): IncidentTrends {
+    const { symptoms, recurring } = log;
     const isOwn = ({ clusterId }: { clusterId: string | null }) => clusterId === cluster.clusterId;
     const isSlow = symptoms.some((one) => isOwn(one) && one.kind === 'slowCommits' && one.endedAtUnixMs === null);
-    const open = this.#deps.incidents.list().filter((one) => isOwn(one) && one.endedAtUnixMs === null);
     return {
-      causes: open.flatMap(({ incidentId, cause }) => (cause ? { incidentId, ...cause } : [])),
+      causes: presentCausesOf(this.#deps.incidents.list().filter(isOwn), log),
       slowCommits: isSlow ? this.#trendOf(cluster).lastSlowCommits : null,
       recurring: recurring.filter(isOwn).map(({ title }) => title),
     };

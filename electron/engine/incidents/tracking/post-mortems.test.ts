@@ -8,9 +8,10 @@ import type { Incident } from '../../../contract/incidents/incidents.ts';
 import { describeIncidentDuration } from '../../../shared/post-mortem.ts';
 import { FleetStore } from '../../state/store/store.ts';
 import { explainIncident } from '../causes/explain.ts';
-import { at, calmDown, facts, hear, node, nothing, suffer } from '../causes/records-under-test.ts';
+import { at, calmDown, end as endRun, facts, hear, node, nothing, suffer } from '../causes/records-under-test.ts';
 import { type PostMortemDeps, PostMortems } from './post-mortems.ts';
 import { backgroundForTest } from '../../state/operations/background-under-test.ts';
+import { IncidentLog } from './pure/incident-log.ts';
 import { SymptomLog } from './pure/symptom-log.ts';
 import type { TrackedSymptom } from './pure/tracked-symptom.ts';
 
@@ -237,4 +238,59 @@ test('a stored post-mortem that found nothing unusual is shown with what its inc
   expect((await saver.get(1, 'UTC'))?.explanation.sentence).toBe(
     'orders committed slowly (for 9 s from 14:02:21). It hurt. The cause is not known.',
   );
+});
+
+/** Gives the post-mortems a real log with this one symptom. */
+function track(symptom: Partial<TrackedSymptom>): IncidentLog {
+  const { endedAtUnixMs } = { ...incidents[0]!, ...symptom };
+  const kept = new IncidentLog([
+    { ...incidents[0], hostId: null, seenAtUnixMs: endedAtUnixMs ?? at(40), ...symptom } as TrackedSymptom,
+  ]);
+  saver = new PostMortems({
+    ...deps,
+    incidents: { list: () => [...kept.incidents], change: (work) => kept.change(work) },
+  });
+  return kept;
+}
+
+test('an outage that the console noticed late takes its times from the records, and keeps its cause', async () => {
+  freezeMajority({ beganAtUnixMs: at(23), endedAtUnixMs: at(31) });
+  const kept = track({ condition: 'noQuorum' });
+  const { effect } = (await saver.get(1))!.explanation;
+  expect(effect).toMatchObject({ fromUnixMs: at(20), toUnixMs: at(30) });
+  expect(kept.incidents).toMatchObject([{ beganAtUnixMs: at(20), endedAtUnixMs: at(30), cause: { name: 'paused' } }]);
+});
+
+test('an incident whose status blamed one frozen node gets the other from its post-mortem', async () => {
+  freezeMajority();
+  const kept = track({ causes: [{ name: 'paused', nodes: ['node-1'], fromUnixMs: at(21), toUnixMs: at(30) }] });
+  await saver.get(1);
+  expect(kept.incidents[0]?.cause?.text).toBe('node-1 and node-3 frozen');
+});
+
+test.each<[string, Partial<TrackedSymptom>, () => void]>([
+  [
+    'a stopped standby, the restart that repairs it',
+    { kind: 'standby', condition: 'standbyStopped', beganAtUnixMs: at(2) },
+    () => endRun(1, 'stopped'),
+  ],
+  [
+    'a cut link, a later stop',
+    { kind: 'nodeDown', condition: 'nodeCutOff', beganAtUnixMs: at(2) },
+    () => endRun(1, 'stopped'),
+  ],
+  [
+    "a host's failing disk, a refused client",
+    { kind: 'host', condition: 'hostBad' },
+    () => suffer([1], { deniedCalls: 5 }),
+  ],
+])('neither an incident nor its post-mortem takes a foreign cause: %s', async (_, symptom, happen) => {
+  calmDown();
+  facts.fromUnixMs = at(1);
+  happen();
+  const kept = track(symptom);
+  const { causes, report } = (await saver.get(1))!.explanation;
+  expect(causes.map(({ explains }) => explains)).toEqual([false]);
+  expect(report?.title).not.toMatch(/stopped on request|not authorized/);
+  expect(kept.incidents[0]?.cause).toBeUndefined();
 });

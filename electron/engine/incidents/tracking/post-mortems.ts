@@ -27,9 +27,11 @@ import { periodContains, periodEndingAt, periodsOverlap, widenPeriod } from '../
 import { metricFramesOf } from '../../monitoring/recordings/frames.ts';
 import { metricRowLayoutOf } from '../../monitoring/telemetry/rings/row-layout.ts';
 import { analyzePeriod, explainIncident } from '../causes/explain.ts';
+import { belongsToIncident } from '../causes/ownership.ts';
 import { withOwnIncident } from '../causes/sightings.ts';
 import { PLACEHOLDER_TIME_ZONE, withLocalTimes } from '../causes/words.ts';
 import type { IncidentDeps } from './period-activity.ts';
+import { recordedTimesOf } from './pure/recorded-times.ts';
 import { periodOfIncident, withStoredFindings } from './pure/stored-findings.ts';
 import { migratePostMortem } from '../../migrations/post-mortem.ts';
 import { withKeyNames } from './key-names.ts';
@@ -192,15 +194,15 @@ export class PostMortems {
     return result;
   }
 
-  async #read(incident: Incident): Promise<PostMortem | null> {
+  async #read(seen: Incident): Promise<PostMortem | null> {
     const { store, incidents, gather, clock } = this.#deps;
+    const clusterId = this.#clusterOf(seen);
+    if (!isExplainableIncident(seen) || clusterId === undefined || store.getCluster(clusterId) === null) return null;
+    const readAtUnixMs = clock();
+    const facts = await gather({ clusterId, ...periodAroundIncident(seen, readAtUnixMs, incidents.list()) });
+    const incident = this.#withRecordedTimes(seen, facts);
     const { incidentId, beganAtUnixMs: fromUnixMs } = incident;
     const toUnixMs = effectEndOf(incident);
-    const clusterId = this.#clusterOf(incident);
-    if (!isExplainableIncident(incident) || clusterId === undefined || store.getCluster(clusterId) === null)
-      return null;
-    const readAtUnixMs = clock();
-    const facts = await gather({ clusterId, ...periodAroundIncident(incident, readAtUnixMs, incidents.list()) });
     const explanation = withKeyNames(explainOneIncident(facts, incident), facts);
     const postMortem = { explanation, history: evidenceSeries(facts, explanation) };
     if (this.#isClosed) return postMortem;
@@ -229,28 +231,57 @@ export class PostMortems {
     return isWorse ? null : this.#withCauseShared(incident, facts, postMortem);
   }
 
-  /** The post-mortem has weighed the incident's cause against the records, so its main cause becomes the incident's. */
+  /** The post-mortem has weighed the incident's cause against the records, so its verdict becomes the incident's. */
   #withCauseShared(incident: Incident, facts: IncidentFacts, postMortem: PostMortem): PostMortem {
     const { incidentId, cause } = incident;
-    const spells = spellsOfCrashes(incident);
-    const reasons = postMortem.explanation.causes.filter(
-      (one) => one.explains && (spells?.some((spell) => periodsOverlap(spell, one)) ?? true),
-    );
-    const name = reasons[0]?.cause;
-    if (!isCauseName(name) || (name === cause?.name && !cause.isFromRecords)) return postMortem;
-    const nodeIds = new Set(reasons.flatMap((one) => (one.cause === name ? one.nodeIds : [])));
-    const nodes = facts.nodes.flatMap((node) => (nodeIds.has(node.nodeId) ? node.name : []));
+    const found = recordedCauseOf(incident, facts, postMortem.explanation);
+    if (found === null) return postMortem;
+    // The status may know of nodes whose records are missing.
+    const seenAt = found.name === cause?.name && !cause.isFromRecords ? cause.nodes : null;
+    if (seenAt && found.nodes.every((node) => seenAt.includes(node))) return postMortem;
+    const nodes = [...new Set([...(seenAt ?? []), ...found.nodes])];
+    this.#correct((log) => log.correctCause(incidentId, { name: found.name, nodes }));
+    return postMortem;
+  }
+
+  /** The console notices an outage seconds late, so the incident takes its times from the records. */
+  #withRecordedTimes(incident: Incident, facts: IncidentFacts): Incident {
+    const period = recordedTimesOf(incident, facts);
+    if (period === null) return incident;
+    this.#correct((log) => log.correctOutage(incident.incidentId, period));
+    return this.#deps.incidents.list().find(({ incidentId }) => incidentId === incident.incidentId) ?? incident;
+  }
+
+  #correct(work: Parameters<PostMortemDeps['incidents']['change']>[0]): void {
     try {
-      this.#deps.incidents.change((log) => log.correctCause(incidentId, { name, nodes }));
+      if (!this.#isClosed) this.#deps.incidents.change(work);
     } catch (err) {
       this.#warn(err);
     }
-    return postMortem;
   }
 
   #warn(err: unknown): void {
     if (!this.#isClosed) this.#deps.log.warn({ err }, 'a post-mortem could not be stored');
   }
+}
+
+/** The explanation's first reason that belongs to the incident. */
+export function recordedCauseOf(
+  incident: Incident,
+  { nodes }: Pick<IncidentFacts, 'nodes'>,
+  { causes }: Pick<IncidentExplanation, 'causes'>,
+) {
+  const spells = spellsOfCrashes(incident);
+  const reasons = causes.filter((one) => one.explains && (spells?.some((spell) => periodsOverlap(spell, one)) ?? true));
+  for (const [name, same] of Map.groupBy(reasons, ({ cause }) => cause)) {
+    // A finding lists the other occurrences of its cause as evidence.
+    const occurrences = same.flatMap((one) => [one, ...one.evidence]);
+    const hostIds = same.flatMap((one) => one.hostIds);
+    if (!isCauseName(name) || !belongsToIncident({ name, hostIds, occurrences }, incident)) continue;
+    const blamed = nodes.filter(({ nodeId }) => same.some(({ nodeIds }) => nodeIds.includes(nodeId)));
+    return { name, nodes: blamed.map((node) => node.name) };
+  }
+  return null;
 }
 
 /** Other incidents of that time have post-mortems of their own. The sentences need `withLocalTimes`. */
@@ -259,7 +290,7 @@ export function explainOneIncident(facts: IncidentFacts, incident: Incident): In
   const crashes = incident.crashes ?? spellsOfCrashes(incident);
   const isClosed = endedAtUnixMs !== null && endedAtUnixMs <= facts.toUnixMs;
   const closed = isClosed ? { fromUnixMs, toUnixMs: servedAgainAtUnixMs ?? endedAtUnixMs, crashes } : undefined;
-  return explainIncident({ ...facts, incidents: [incident] }, PLACEHOLDER_TIME_ZONE, closed);
+  return explainIncident({ ...facts, incidents: [incident], subject: incident }, PLACEHOLDER_TIME_ZONE, closed);
 }
 
 /** For an incident with a series of crashes: when it had symptoms. Another incident may lie between those periods. */

@@ -69,3 +69,10 @@ test("an operator's kill is not called a crash, even if it becomes known later",
   expect(read([20, 60])).toEqual(['node-2 of orders crashed once and was killed once']);
   expect(log.incidents[0]?.crashes?.map(({ isKill }) => isKill)).toEqual([true, undefined]);
 });
+
+test('an exit for another reason is a new incident, but a crash whose reason becomes known later is not', () => {
+  read([20], { way: 'failed', exitReason: 'accessDenied' });
+  expect(read([51], { way: 'failed', exitReason: 'diskFailed' })).toHaveLength(2);
+  expect(read([54], { way: 'killed' })).toHaveLength(3);
+  expect(read([54], { way: 'outOfMemory' })).toHaveLength(3);
+});

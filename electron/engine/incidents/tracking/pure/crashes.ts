@@ -1,9 +1,10 @@
-/** Every unplanned exit is a symptom, however short it was. A node's crashes that follow each other are one symptom. */
+/** Every unplanned exit is a symptom, however short it was. A node's series of crashes with one reason is one symptom. */
 import { withLastErrors } from '../../../../../cluster-node/shared/contract/common/last-error.ts';
 import { isCrash } from '../../../../../cluster-node/shared/contract/calls/recording.ts';
 import { incidentKindOf } from '../../../../../cluster-node/shared/judgement/documented-kinds.ts';
 import type { IncidentFacts, NodeRecording } from '../../../../contract/incidents/causes.ts';
-import { episodesOf, periodsOverlap, toPeriod } from '../../../../shared/periods.ts';
+import type { Period } from '../../../../contract/basics/period.ts';
+import { episodesOf, periodsOverlap, toPeriod, widenPeriod } from '../../../../shared/periods.ts';
 import { type NodeAbsence, nodeAbsencesOf } from '../../causes/absences.ts';
 import { operatorActionAt } from '../../causes/facts.ts';
 import { occurrenceCountText } from '../../causes/words.ts';
@@ -27,7 +28,7 @@ export function crashesIn(
       // A freeze is a symptom of its own, and the kill that ends it is no crash.
       .filter(({ way, endsFreeze, ...how }) => way !== 'paused' && !endsFreeze && isCrash({ way, ...how }))
       .filter((absence) => periodsOverlap(absence, period) && !mayBePlannedReboot(node, absence))
-      .map(({ fromUnixMs, toUnixMs, isOver, way, text, lastError }): TrackedSymptom => {
+      .map(({ fromUnixMs, toUnixMs, isOver, way, exitReason, text, lastError }): TrackedSymptom => {
         const endUnixMs = isOver ? toUnixMs : Math.min(toUnixMs, fromUnixMs + STILL_DOWN_MS);
         const isKill =
           way === 'killed' &&
@@ -47,6 +48,7 @@ export function crashesIn(
           past: words,
           ...(lastError && { lastErrors: [{ nodes: [node.name], text: lastError }] }),
           causes: [],
+          exit: way === 'failed' ? (exitReason ?? way) : way,
           crashes: [{ fromUnixMs, toUnixMs: endUnixMs, ...(isKill && { isKill }) }],
           beganAtUnixMs: fromUnixMs,
           seenAtUnixMs: endUnixMs,
@@ -69,10 +71,12 @@ function mayBePlannedReboot({ samples, memberSlot }: NodeRecording, { fromUnixMs
   );
 }
 
+/** A crash that is read again stays in its series, even if its reason is better known by now. */
 export function isSameCrashSeries(a: TrackedSymptom, b: TrackedSymptom): boolean {
-  return (
-    a.key === b.key && Math.max(a.beganAtUnixMs - b.seenAtUnixMs, b.beganAtUnixMs - a.seenAtUnixMs) <= SAME_SERIES_MS
-  );
+  if (a.key !== b.key) return false;
+  const apartMs = Math.max(a.beganAtUnixMs - b.seenAtUnixMs, b.beganAtUnixMs - a.seenAtUnixMs);
+  const isInBoth = (crash: Period) => b.crashes?.some((one) => periodsOverlap(one, widenPeriod(crash, SAME_CRASH_MS)));
+  return apartMs <= SAME_SERIES_MS && (a.exit === b.exit || (a.crashes ?? []).some(isInBoth));
 }
 
 /** A crash that `known` has already is not counted again. */
@@ -104,6 +108,7 @@ export function mergeCrashSeries(known: TrackedSymptom, found: TrackedSymptom): 
     past: crashes.length === 1 ? { title, text } : { title: `${title} ${count}`, text: `Most recently, ${text}` },
     crashes,
     ...withLastErrors(known.lastErrors, found.lastErrors),
+    exit: known.exit ?? found.exit,
     ...(found.isApproximate && crashes.length !== known.crashes?.length && { isApproximate: true }),
     beganAtUnixMs: Math.min(known.beganAtUnixMs, found.beganAtUnixMs),
     seenAtUnixMs,

@@ -5,6 +5,8 @@
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { withLastErrors } from '../../../../../cluster-node/shared/contract/common/last-error.ts';
 import { describeHeldCause, heldCauseOf } from '../../../../../cluster-node/shared/judgement/causes/held-cause.ts';
+import { canExplainTrouble, isLocalTrouble } from '../../../../../cluster-node/shared/judgement/causes/explains.ts';
+import { beginsInTime } from '../../../../../cluster-node/shared/judgement/causes/ranking.ts';
 import { healthConditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type Incident, MAX_SYMPTOMS } from '../../../../contract/incidents/incidents.ts';
 import type { TrackedSymptom } from './tracked-symptom.ts';
@@ -30,12 +32,12 @@ const endOf = ({ endedAtUnixMs }: TrackedSymptom) => endedAtUnixMs ?? Number.POS
 const lastOf = (some: Symptoms) => some.reduce((latest, one) => (endOf(one) > endOf(latest) ? one : latest));
 /** What happens between the crashes of a series is not part of it. */
 const periodsOf = (one: TrackedSymptom) => one.crashes ?? [{ fromUnixMs: one.beganAtUnixMs, toUnixMs: endOf(one) }];
-const touch = (a: TrackedSymptom, b: TrackedSymptom) =>
-  a.beganAtUnixMs <= endOf(b) + APART_MS &&
-  b.beganAtUnixMs <= endOf(a) + APART_MS &&
+const touch = (a: TrackedSymptom, b: TrackedSymptom, apartMs = APART_MS) =>
+  a.beganAtUnixMs <= endOf(b) + apartMs &&
+  b.beganAtUnixMs <= endOf(a) + apartMs &&
   periodsOf(a).some((one) =>
     periodsOf(b).some(
-      (other) => one.fromUnixMs <= other.toUnixMs + APART_MS && other.fromUnixMs <= one.toUnixMs + APART_MS,
+      (other) => one.fromUnixMs <= other.toUnixMs + apartMs && other.fromUnixMs <= one.toUnixMs + apartMs,
     ),
   );
 /** These may last for weeks without affecting the service. A symptom of an unknown condition cannot be grouped. */
@@ -95,6 +97,9 @@ function continues(one: TrackedSymptom, group: Symptoms): boolean {
         : group.every((other) => one.beganAtUnixMs - other.beganAtUnixMs <= MAX_LEAD_MS);
     if (!isSoon || one.beganAtUnixMs > endOf(lastOf(group)) + APART_MS / 2) return false;
   }
+  // An exit for another reason is a new trouble, unless something was still wrong when it happened.
+  const isNewExit = one.exit !== undefined && group.some(({ exit = one.exit }) => exit !== one.exit);
+  if (isNewExit && !group.some((other) => touch(one, other, 0))) return false;
   return group.some((other) => quietMs(other) <= MAX_LEAD_MS && mayHaveSameCause(one, other));
 }
 
@@ -143,16 +148,22 @@ export function incidentOfGroup(group: SymptomGroup): Incident {
   const shown = core.find(isOpen) ?? (isOutage(worst) ? longestOf(core) : worst);
   const [symptom, last, remaining] = [symptomOf(shown), lastOf(timed), tail.find(isOpen)];
   const others = group.filter((one) => one !== shown).slice(0, MAX_SYMPTOMS);
-  const cause = causeOfGroup([...core.toSorted((a, b) => a.beganAtUnixMs - b.beganAtUnixMs), ...group]);
+  const beganAtUnixMs = Math.min(...core.map((one) => one.beganAtUnixMs));
+  const sinceUnixMs = isOutage(worst) ? beganAtUnixMs : worst.beganAtUnixMs;
+  const cause = causeOfGroup([...core.toSorted((a, b) => a.beganAtUnixMs - b.beganAtUnixMs), ...group], {
+    ...shown,
+    beganAtUnixMs: sinceUnixMs,
+  });
   return {
     incidentId: worst.partOf ?? worst.incidentId,
     ...symptom,
     ...(remaining && { title: `${symptom.title}; ${remaining.title}`, text: `${symptom.text} ${remaining.text}` }),
-    beganAtUnixMs: Math.min(...core.map(({ beganAtUnixMs }) => beganAtUnixMs)),
+    beganAtUnixMs,
     seenAtUnixMs: Math.max(...timed.map(({ seenAtUnixMs }) => seenAtUnixMs)),
     endedAtUnixMs: last.endedAtUnixMs,
     isEndKnown: last.isEndKnown,
     ...(tail.length > 0 && { servedAgainAtUnixMs }),
+    ...(shown.condition && { lead: { condition: shown.condition, sinceUnixMs } }),
     ...(cause && { cause }),
     ...withLastErrors(...group.map(({ lastErrors }) => lastErrors)),
     ...(timed.some(({ isApproximate }) => isApproximate) && { isApproximate: true }),
@@ -165,14 +176,23 @@ export function incidentOfGroup(group: SymptomGroup): Incident {
 
 const isOpen = ({ endedAtUnixMs }: TrackedSymptom) => endedAtUnixMs === null;
 
-/** The cause of the first symptom that holds one. */
-function causeOfGroup(inOrder: Symptoms): Incident['cause'] {
-  for (const { causes = [], beganAtUnixMs, seenAtUnixMs } of inOrder) {
-    const held = heldCauseOf(causes, { fromUnixMs: beganAtUnixMs, toUnixMs: seenAtUnixMs });
-    if (held)
-      return { name: held.name, nodes: held.nodes, text: describeHeldCause(held), isFromRecords: held.isFromRecords };
-  }
-  return undefined;
+/** The first cause that a symptom holds and that can have led to the leading symptom, at all nodes that had it. */
+function causeOfGroup(inOrder: Symptoms, lead: TrackedSymptom): Incident['cause'] {
+  const all = inOrder.flatMap((symptom) => {
+    const { causes = [], kind, condition, beganAtUnixMs: fromUnixMs, seenAtUnixMs: toUnixMs } = symptom;
+    const held = heldCauseOf(causes, { kind, condition, fromUnixMs, toUnixMs });
+    return held ? { ...held, symptom } : [];
+  });
+  const first = all.find(
+    ({ name, symptom }) =>
+      canExplainTrouble(name, lead) &&
+      beginsInTime(name, symptom.beganAtUnixMs - lead.beganAtUnixMs) &&
+      (!isLocalTrouble(lead) || symptom.hostId === lead.hostId),
+  );
+  if (first === undefined) return undefined;
+  const { name, isFromRecords } = first;
+  const nodes = [...new Set(all.flatMap((one) => (one.name === name ? one.nodes : [])))].sort();
+  return { name, nodes, text: describeHeldCause({ name, nodes }), isFromRecords };
 }
 
 /** An outage is named after what caused most of it, not after the restart that ended it. */

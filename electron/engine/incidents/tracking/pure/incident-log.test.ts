@@ -3,7 +3,7 @@ import type { CauseName } from '../../../../../cluster-node/shared/judgement/cau
 import type { HealthConditionName } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type ProblemSubject, healthProblemOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import { migrateSymptom } from '../../../migrations/incidents.ts';
-import { IncidentLog } from './incident-log.ts';
+import { IncidentLog, presentCausesOf } from './incident-log.ts';
 import { trackedSymptomSchema } from './tracked-symptom.ts';
 
 const cluster = { clusterId: 'c-aaaaaaaa', name: 'orders' };
@@ -22,7 +22,10 @@ function watch(log: IncidentLog, spells: readonly Spell[], [from, to]: readonly 
     const troubles = spells
       .filter((spell) => spell[2] <= at && at <= spell[3])
       .map(([condition, subject, , , causeName]) =>
-        Object.assign(healthProblemOf(condition, subject, { text: ['is', 'was'] }), causeName && { causeName }),
+        Object.assign(
+          healthProblemOf(condition, subject, { text: ['is', 'was'] }),
+          causeName && { causeName, causeNodes: subject.hostId ? [subject.id] : [] },
+        ),
       );
     log.change((symptoms) =>
       symptoms.take({ atUnixMs: at * 1000, troubles, isUnknown: () => false, isPlanned: () => false }, 5000),
@@ -299,5 +302,41 @@ describe('problems with unrelated causes', () => {
   it('stay apart from a node that is down', () => {
     const refused: Spell = ['clientsImpaired', orders, 40, 60, 'clientsUnauthorized'];
     expect(after(['nodeDown', first, 10, 65, 'killed'], refused)).toHaveLength(2);
+  });
+});
+
+describe('the cause of an incident', () => {
+  const causesAfter = (...spells: Spell[]) =>
+    watch(new IncidentLog(), spells, [0, 100]).incidents.map(({ cause }) => cause?.text);
+
+  it('names each node that had it, also one that froze later', () => {
+    const frozen: Spell[] = [
+      ['nodeFrozen', first, 10, 90, 'paused'],
+      ['nodeFrozen', second, 25, 90, 'paused'],
+    ];
+    expect(causesAfter(...frozen, ['noQuorum', orders, 26, 90])).toEqual(['n-1 and n-2 frozen']);
+  });
+
+  it('is not that of a symptom which cannot have led to the worst one', () => {
+    const refused: Spell = ['clientsImpaired', orders, 10, 60, 'clientsUnauthorized'];
+    expect(causesAfter(refused, ['nodeDown', first, 12, 60])).toEqual([undefined]);
+  });
+
+  it('is not that of a symptom which began later', () => {
+    expect(causesAfter(['noQuorum', orders, 10, 60], ['nodeDown', first, 40, 60, 'killed'])).toEqual([undefined]);
+  });
+
+  it('is not shown by the status for a trouble that begins before the incident is closed', () => {
+    const spells: Spell[] = [
+      ['nodeDown', first, 10, 30, 'diskFailed'],
+      ['clientsImpaired', orders, 33, 60],
+    ];
+    const shownAt = (last: number) => {
+      const log = watch(new IncidentLog(), spells, [0, last]);
+      let names: string[] = [];
+      log.change((symptoms) => (names = presentCausesOf(log.incidents, symptoms).map(({ name }) => name)));
+      return names;
+    };
+    expect([30, 34].map(shownAt)).toEqual([['diskFailed'], []]);
   });
 });

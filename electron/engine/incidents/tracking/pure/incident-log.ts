@@ -8,6 +8,16 @@ import { newestFirst, SymptomLog } from './symptom-log.ts';
 /** Outages and other incidents are counted separately, so that a recurring minor problem cannot evict an outage. */
 const KEPT = 500;
 
+/** The causes that a status may show. An incident stays open for a while after its trouble, when a new one may begin. */
+export function presentCausesOf(incidents: readonly Incident[], log: SymptomLog) {
+  const present = log.symptoms.filter((one) => one.endedAtUnixMs === null && !log.isSuperseded(one));
+  return incidents.flatMap(({ incidentId, cause, endedAtUnixMs }) =>
+    cause && endedAtUnixMs === null && present.some(({ partOf }) => partOf === incidentId)
+      ? { incidentId, ...cause }
+      : [],
+  );
+}
+
 export class IncidentLog {
   /** Newest first. A change replaces the list. */
   incidents: readonly Incident[] = [];

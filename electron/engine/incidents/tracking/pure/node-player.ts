@@ -21,7 +21,7 @@ import {
 import type { LinkTiming } from '../../../../../cluster-node/shared/judgement/detectors/links.ts';
 import { NodeDetectors } from '../../../../../cluster-node/shared/judgement/detectors/node-detectors.ts';
 import type { NodeRecording } from '../../../../contract/incidents/causes.ts';
-import { frozenMsOf } from '../../causes/absences.ts';
+import { frozenMsOf, frozenPeriodOf } from '../../causes/absences.ts';
 import { lockoutsOf } from '../../causes/recorded-failures.ts';
 
 export const FLIGHT_REPLAY_STEP_MS = 1000;
@@ -47,6 +47,7 @@ export function createNodeReplayer(node: NodeRecording, timing: LinkTiming): (at
   const ends = [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }].flatMap(
     ({ atUnixMs, lastRun }) => (lastRun ? [{ ...lastRun, upToUnixMs: atUnixMs }] : []),
   );
+  const standstill = frozenPeriodOf(node, []);
   const flawsAt = flawPlayerOf(node.events);
   const alarmsAt = alarmPlayerOf(node.events);
   const lockouts = lockoutsOf(node);
@@ -58,7 +59,9 @@ export function createNodeReplayer(node: NodeRecording, timing: LinkTiming): (at
     const without = { node, sample: null, isStill: false, alarms: [] };
     if (sample === undefined || sample.atUnixMs - sample.spanMs - FLIGHT_REPLAY_STEP_MS / 2 > atUnixMs) {
       const end = ends.find(({ upToUnixMs, agoMs }) => atUnixMs <= upToUnixMs && atUnixMs >= upToUnixMs - agoMs);
-      const isFrozen = end !== undefined && atUnixMs < end.upToUnixMs - end.agoMs + frozenMsOf(end);
+      // A freeze is recorded only when it ends.
+      const isStillFrozen = sample === undefined && standstill !== null && atUnixMs >= standstill.fromUnixMs;
+      const isFrozen = end ? atUnixMs < end.upToUnixMs - end.agoMs + frozenMsOf(end) : isStillFrozen;
       return { ...without, absence: isFrozen ? FROZEN : (end ?? null) };
     }
     if (sample.atUnixMs - (sample.longestPauseMs ?? 0) + FLIGHT_REPLAY_STEP_MS < atUnixMs)

@@ -8,6 +8,8 @@ import { ClusterTrend } from '../../../../../cluster-node/shared/judgement/clust
 import type { IncidentFacts, NodeRecording } from '../../../../contract/incidents/causes.ts';
 import { incidentThresholdsSchema } from '../../../../contract/incidents/incidents.ts';
 import type { NodeView } from '../../../../contract/model/model.ts';
+import { at as atSecond, healthyRecording, nothing, present, slots } from '../../causes/records-under-test.ts';
+import { IncidentLog } from './incident-log.ts';
 import { replaySymptoms } from './replay.ts';
 
 const thresholds = incidentThresholdsSchema.parse({});
@@ -170,4 +172,29 @@ describe('replayed flight records', () => {
       'orders commits slowly 41-60',
     ]);
   });
+});
+
+it('the search blames both nodes that are still frozen, though neither has recorded its freeze', () => {
+  const nodes = slots.map(healthyRecording);
+  for (const [slot, second] of [
+    [2, 20],
+    [3, 35],
+  ] as const)
+    Object.assign(nodes[slot - 1]!, {
+      samples: nodes[slot - 1]?.samples.slice(0, second),
+      present: { ...present, isSilent: true },
+    });
+  const facts = {
+    nodes,
+    acts: [],
+    fromUnixMs: atSecond(1),
+    toUnixMs: atSecond(58),
+    heartbeatMs: 50,
+    electionTimeoutMs: 300,
+  };
+  for (const sample of nodes[0]!.samples.slice(35)) Object.assign(sample, { hasQuorum: 0, believedLeader: 0 });
+  for (const [second, { peers }] of nodes[0]!.samples.entries())
+    for (const peer of peers) if (second >= (peer.memberSlot === 2 ? 20 : 35)) Object.assign(peer, nothing(second));
+  const { incidents } = new IncidentLog(replaySymptoms({ facts, cluster, trend: new ClusterTrend(4), thresholds }));
+  expect(incidents.map(({ cause }) => cause?.text)).toEqual(['node-2 and node-3 frozen']);
 });

@@ -1,5 +1,7 @@
 /** Turns health problems into symptoms with a beginning and an end. Very brief problems are ignored. */
+import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { withLastErrors } from '../../../../../cluster-node/shared/contract/common/last-error.ts';
+import { canExplainTrouble } from '../../../../../cluster-node/shared/judgement/causes/explains.ts';
 import { heldCauseOf, withSighting } from '../../../../../cluster-node/shared/judgement/causes/held-cause.ts';
 import { healthConditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
 import { type ProblemRecurrence, RecurrenceTracker } from '../../../../../cluster-node/shared/judgement/recurrence.ts';
@@ -24,6 +26,7 @@ export interface ProblemSnapshot {
 
 /** A problem that was seen recently. */
 interface Tracked {
+  readonly clusterId: string | null;
   readonly sinceUnixMs: number;
   seenAtUnixMs: number;
   /** Time of the first check that no longer found the problem. null: there was none since it was last seen. */
@@ -53,9 +56,16 @@ export class SymptomLog {
   constructor(symptoms: readonly TrackedSymptom[] = []) {
     this.symptoms = symptoms.toSorted(newestFirst);
     this.#lastId = Math.max(0, ...symptoms.map(({ incidentId }) => incidentId));
-    for (const { key, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs, causes = [] } of symptoms)
+    for (const { key, clusterId, beganAtUnixMs, seenAtUnixMs, endedAtUnixMs, causes = [] } of symptoms)
       if (endedAtUnixMs === null)
-        this.#tracked.set(key, { sinceUnixMs: beganAtUnixMs, seenAtUnixMs, goneAtUnixMs: null, lead: 0, causes });
+        this.#tracked.set(key, {
+          clusterId,
+          sinceUnixMs: beganAtUnixMs,
+          seenAtUnixMs,
+          goneAtUnixMs: null,
+          lead: 0,
+          causes,
+        });
   }
 
   take({ atUnixMs, isUnknown, isPlanned, isInjected, ...problems }: ProblemSnapshot, lastsMs: number): void {
@@ -109,8 +119,16 @@ export class SymptomLog {
     const earlier = goesOn ? known.causes : (open?.causes ?? []);
     const sighting = name && { name, nodes, fromUnixMs: goesOn ? atUnixMs : sinceUnixMs, toUnixMs: atUnixMs };
     const causes = sighting ? withSighting(earlier, sighting) : earlier;
-    this.#tracked.set(trouble.key, { sinceUnixMs, seenAtUnixMs: atUnixMs, goneAtUnixMs: null, lead: lead + 1, causes });
-    const causeName = heldCauseOf(causes, { fromUnixMs: open?.beganAtUnixMs ?? sinceUnixMs, toUnixMs: atUnixMs })?.name;
+    this.#tracked.set(trouble.key, {
+      clusterId: trouble.clusterId,
+      sinceUnixMs,
+      seenAtUnixMs: atUnixMs,
+      goneAtUnixMs: null,
+      lead: lead + 1,
+      causes,
+    });
+    const period = { fromUnixMs: open?.beganAtUnixMs ?? sinceUnixMs, toUnixMs: atUnixMs };
+    const causeName = heldCauseOf(causes, { ...trouble, ...(open && worstOf(open, trouble)), ...period })?.name;
     const errors = withLastErrors(open?.lastErrors, trouble.lastErrors);
     const seen = { ...trouble, ...errors, seenAtUnixMs: atUnixMs, causes, causeName };
     if (open === undefined) {
@@ -156,10 +174,11 @@ export class SymptomLog {
         this.#join(known, later);
       else if (known !== undefined) this.#correct(known, found, blindUpToUnixMs);
       else {
-        const { key, beganAtUnixMs: sinceUnixMs, seenAtUnixMs, causes = [] } = found;
+        const { key, clusterId, beganAtUnixMs: sinceUnixMs, seenAtUnixMs, causes = [] } = found;
         const staysOpen = found.endedAtUnixMs === null && this.#open(key) === undefined;
         this.#add({ ...found, foundIn: 'recordings', endedAtUnixMs: staysOpen ? null : seenAtUnixMs });
-        if (staysOpen) this.#tracked.set(key, { sinceUnixMs, seenAtUnixMs, goneAtUnixMs: null, lead: 0, causes });
+        if (staysOpen)
+          this.#tracked.set(key, { clusterId, sinceUnixMs, seenAtUnixMs, goneAtUnixMs: null, lead: 0, causes });
       }
     }
   }
@@ -205,14 +224,45 @@ export class SymptomLog {
     }
   }
 
-  /** Replaces what the status has named for the symptoms of an incident with what its flight records show. */
+  /** Whether another problem has begun since this open symptom was last seen. */
+  isSuperseded({ key, clusterId }: TrackedSymptom): boolean {
+    const seenAtUnixMs = this.#tracked.get(key)?.seenAtUnixMs ?? -Infinity;
+    return this.#tracked.values().some((one) => one.clusterId === clusterId && one.sinceUnixMs > seenAtUnixMs);
+  }
+
+  /** Replaces what the status has named with what the flight records show, in the symptoms that the cause can explain. */
   correctCause(incidentId: number, cause: Pick<TrackedCause, 'name' | 'nodes'>): void {
     for (const one of this.symptoms.filter(({ partOf }) => partOf === incidentId)) {
+      if (!canExplainTrouble(cause.name, one)) continue;
       const tracked = one.endedAtUnixMs === null ? this.#tracked.get(one.key) : undefined;
       const period = { fromUnixMs: one.beganAtUnixMs, toUnixMs: tracked?.seenAtUnixMs ?? one.seenAtUnixMs };
       const causes = [{ ...cause, ...period, isFromRecords: true }];
       if (tracked) tracked.causes = causes;
       this.put({ ...one, causes, causeName: cause.name });
+    }
+  }
+
+  /** Moves the beginning and the end of an incident's outage. null: the outage goes on. */
+  correctOutage(incidentId: number, { fromUnixMs, toUnixMs }: { fromUnixMs: number; toUnixMs: number | null }): void {
+    const outages = this.symptoms.filter((one) => one.partOf === incidentId && isOutage(one));
+    const lastUnixMs = Math.max(...outages.map(({ endedAtUnixMs }) => endedAtUnixMs ?? Infinity));
+    for (const one of outages) {
+      const beganAtUnixMs = one === outages.at(-1) ? fromUnixMs : Math.max(fromUnixMs, one.beganAtUnixMs);
+      const moved = (causes: readonly TrackedCause[]) =>
+        causes.map((cause) =>
+          cause.fromUnixMs <= one.beganAtUnixMs ? { ...cause, fromUnixMs: beganAtUnixMs } : cause,
+        );
+      const tracked = one.endedAtUnixMs === null ? this.#tracked.get(one.key) : undefined;
+      if (tracked) tracked.causes = moved(tracked.causes);
+      const isEndMoved =
+        toUnixMs !== null && one.endedAtUnixMs !== null && one.endedAtUnixMs >= Math.min(toUnixMs, lastUnixMs);
+      const end = isEndMoved && { seenAtUnixMs: toUnixMs, endedAtUnixMs: toUnixMs };
+      this.put({
+        ...one,
+        beganAtUnixMs: Math.min(beganAtUnixMs, toUnixMs ?? Infinity),
+        causes: moved(one.causes ?? []),
+        ...end,
+      });
     }
   }
 

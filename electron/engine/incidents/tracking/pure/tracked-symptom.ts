@@ -15,7 +15,7 @@ export type TrackedCause = z.infer<typeof sightingSchema>;
 
 /** `incidentId` numbers the symptoms here. */
 export const trackedSymptomSchema = incidentSchema
-  .omit({ symptoms: true, cause: true, servedAgainAtUnixMs: true })
+  .omit({ symptoms: true, lead: true, cause: true, servedAgainAtUnixMs: true })
   .extend({
     /** The number of the symptom's incident. Missing: it has none yet. */
     partOf: z.number().int().optional(),
@@ -24,6 +24,8 @@ export const trackedSymptomSchema = incidentSchema
     /** The causes that were named for the symptom, and the one that it holds. */
     causes: z.array(sightingSchema).optional().catch([]),
     causeName: z.string().optional(),
+    /** Only for a series of crashes: how the node's runs ended. Missing: unknown. */
+    exit: z.string().optional(),
     /** The symptom stays in its incident, whose post-mortem may not be possible to write again. */
     isSettled: z.boolean().optional(),
     /** The symptom stands for several short episodes. */
