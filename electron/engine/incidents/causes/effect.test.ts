@@ -213,4 +213,7 @@ test('the period of a closed incident has the duration of that incident, as its 
   stopWrites(20, 10);
   facts.incidents = [{ clusterId: facts.clusterId, beganAtUnixMs: at(22), endedAtUnixMs: at(30) }];
   expect(summary().affectedMs).toBe(8000);
+  Object.assign(facts.incidents[0]!, { kind: 'writesStopped' });
+  facts.fromUnixMs = at(-600);
+  expect(summary().affectedMs).toBe(8000);
 });

@@ -1,4 +1,5 @@
 /** Evaluates every registered cause for a period, and combines the results into one explanation. */
+import { isOutage } from '../../../../cluster-node/shared/contract/common/conditions.ts';
 import { formatList } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import {
   adviceOnDiagnosis,
@@ -243,13 +244,13 @@ function beyond(main: ClientEffect, lesser: readonly ClientEffect[]): ClientEffe
   return shown.slice(1);
 }
 
-/** The time, so far, of the incident that the period was chosen for, and that has this effect. */
+/** The time, so far, of the incident with this effect: an outage, or the one that the period was chosen for. */
 function incidentTimesIn(
   { incidents = [], clusterId, focus }: IndexedIncidentFacts,
   effect: Period,
 ): Period | undefined {
   return incidents
-    .filter((one) => focus && one.clusterId === clusterId)
+    .filter(({ kind, ...one }) => one.clusterId === clusterId && (focus || (kind && isOutage({ kind }))))
     .map((one) => ({ fromUnixMs: one.beganAtUnixMs, toUnixMs: effectEndOf(one) ?? effect.toUnixMs }))
     .find((one) => periodsOverlap(one, effect));
 }
