@@ -16,8 +16,8 @@ it('a wrong password is counted under its user', () => {
   });
 });
 
-it('an unknown name is shown only once it is repeated, cut and escaped, and names no client', () => {
-  expect(thrice(`a"\n${'x'.repeat(100)}`)).toEqual([
+it('an unknown name is shown only once it is repeated, is escaped, and names no client', () => {
+  expect(thrice(`a"\n${'x'.repeat(29)}`)).toEqual([
     { outcome: 'unauthenticated', error: 'there is no such user' },
     { outcome: 'unauthenticated', error: 'there is no such user' },
     { outcome: 'unauthenticated', error: `there is no user named "a\\x22\\n${'x'.repeat(29)}"` },
@@ -26,4 +26,8 @@ it('an unknown name is shown only once it is repeated, cut and escaped, and name
 
 it('a password that is swapped with the name is never shown', () => {
   expect(JSON.stringify(thrice('s3cret', 'worker'))).not.toContain('s3cret');
+});
+
+it('a very long unknown name is neither kept nor shown', () => {
+  expect(thrice('x'.repeat(1_000_000)).at(-1)?.error).toBe('there is no such user');
 });

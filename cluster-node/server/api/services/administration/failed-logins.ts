@@ -9,7 +9,7 @@ import { MAX_CALLER_NAME_LENGTH } from '../../identity/caller.ts';
 import { RecentFailures } from '../../limits/recent-failures.ts';
 
 const MAX_UNKNOWN_NAMES = 256;
-const MAX_UNKNOWN_NAME_LENGTH = 32;
+const NO_SUCH_USER = 'there is no such user';
 
 /** Redaction finds a name by its quotes, so the name must not contain any. */
 const quoted = (name: string) => `"${escapeUnprintable(name.toWellFormed()).replaceAll('"', '\\x22')}"`;
@@ -48,10 +48,11 @@ export class FailedLogins {
    * it seems to be swapped with the password. Viewers and bundles never get it (`withoutSecrets`).
    */
   #describeUnknown(name: string, isSwapped: boolean): string {
-    if (isSwapped) return 'there is no such user, and the name seems to be swapped with the password';
-    const shown = name.slice(0, MAX_UNKNOWN_NAME_LENGTH);
-    this.#unknownNames.add(shown);
-    const isRepeated = this.#unknownNames.countOf(shown) >= MIN_REPEATED_FAILURES;
-    return isRepeated ? `there is no user named ${quoted(shown)}` : 'there is no such user';
+    if (isSwapped) return `${NO_SUCH_USER}, and the name seems to be swapped with the password`;
+    // It may be a token. And a slice of a string would keep the whole string, of up to a megabyte, in memory.
+    if (name.length > MAX_CALLER_NAME_LENGTH) return NO_SUCH_USER;
+    this.#unknownNames.add(name);
+    const isRepeated = this.#unknownNames.countOf(name) >= MIN_REPEATED_FAILURES;
+    return isRepeated ? `there is no user named ${quoted(name)}` : NO_SUCH_USER;
   }
 }
