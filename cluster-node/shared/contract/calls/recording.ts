@@ -155,6 +155,8 @@ export const nodeMetricAggregations = {
   /** Why the requests of the client in `lockout` are rejected. Read it with `rejectionReasonOf`. */
   rejection: 'last',
   turnedAwayCalls: 'sum',
+  /** 1: the cluster is a standby or frozen. */
+  isClosed: 'last',
 } as const satisfies Record<string, MetricAggregation>;
 
 /** What a node measures of each other member. */

@@ -9,7 +9,7 @@ import { type ProbePathState, probePathStates, probedPathSchema } from './probes
 import { type Client, clientSchema } from './client-calls.ts';
 import { type ActiveClientLimit, activeClientLimitSchema } from './client-limits.ts';
 import { clientResourceUseSchema } from './resource-use.ts';
-import { freezeSchema, standbyReportSchema } from './standby.ts';
+import { freezeSchema, isClosedIn, standbyReportSchema } from './standby.ts';
 
 /** Why a client keeps failing. Flight records store a reason as its index, so add new ones at the end. */
 export const clientRefusalReasons = [
@@ -208,6 +208,7 @@ export function clientServiceMetrics(report: ClientServiceReport, self: number) 
     rejection: lockout?.rejection === undefined ? 0 : rejectionReasons.indexOf(lockout.rejection) + 1,
     writesTimeOutForMs: report.writesTimeOutForMs ?? null,
     wroteMsAgo: report.wroteMsAgo ?? null,
+    isClosed: Number(isClosedIn([report])),
   };
 }
 

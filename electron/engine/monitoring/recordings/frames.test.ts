@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest';
 import { recordedSampleSchema } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { clientServiceMetrics } from '../../../../cluster-node/shared/contract/clients/serving.ts';
 import type { NodeRecording } from '../../../contract/incidents/causes.ts';
 import { metricRowLayoutOf } from '../telemetry/rings/row-layout.ts';
-import { metricFramesOf } from './frames.ts';
+import { clusterStateMetricsIn, metricFramesOf } from './frames.ts';
 
 /** Each text is a node's believed leader by the second; a dot is a second without a sample. */
 function leaders(beliefs: readonly string[], events: NodeRecording['events'] = []): string {
@@ -56,4 +57,19 @@ it.each([
   const [frame] = metricFramesOf({ clusterId: 'c-00000001', voters: [1, 2] }, nodes, { stepMs: 1000 });
   const cluster = frame?.rows.find(({ kind }) => kind === 'cluster');
   expect(cluster?.values[metricRowLayoutOf('cluster').indexOf('writesPerSecond')]).toBe(rate);
+});
+
+it.each([
+  ['a cluster with a leader', undefined, 1, 2],
+  ['a cluster without a leader', undefined, 0, 0],
+  ['a frozen cluster with a leader', 'replaced', 1, null],
+  ['a frozen cluster without a leader', 'replaced', 0, null],
+] as const)('flight records give %s the availability of the live history', (_, freeze, believedLeader, expected) => {
+  const report = { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: 0, freeze };
+  const figures = { atUnixMs: 1e6, spanMs: 1000, believedLeader, hasQuorum: believedLeader, peers: [] };
+  const samples = [recordedSampleSchema.parse({ ...figures, ...clientServiceMetrics(report, 1) })];
+  const node = { nodeId: 'n-00000001', hostId: 'h-00000001', memberSlot: 1, samples, events: [], problem: null };
+  const nodes = [{ ...node, name: 'node-1', hostName: 'db1', readAtUnixMs: 1e6, lastRun: null }];
+  const [frame] = metricFramesOf({ clusterId: 'c-00000001', voters: [1] }, nodes, { stepMs: 1000 });
+  expect(frame && clusterStateMetricsIn(frame).clientService).toBe(expected);
 });

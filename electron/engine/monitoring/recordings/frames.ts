@@ -146,11 +146,14 @@ function clusterFigures(seen: readonly Seen[], voters: readonly number[], isWhol
     voters.includes(peer.memberSlot) &&
     !seen.some(({ node }) => node.memberSlot === peer.memberSlot);
   const hasAllRates = isWhole && !seen.some(({ sample }) => sample.peers.some(isUnrecorded));
+  // A standby or a frozen cluster has no availability, as in the live history.
+  const isClosed = led ? led.isClosed : seen.every(({ sample }) => sample.isClosed);
+  const hasState = !isClosed && (led !== undefined || isWhole);
   return {
     ...(hasAllRates && clusterRatesOf(seen.map(({ sample }) => clientRates(sample)))),
     writesPerSecond: hasAllRates ? seen.reduce((sum, { sample }) => sum + writesPerSecond(sample), 0) : null,
     leader: led?.believedLeader ?? (isWhole ? 0 : null),
     ballot: led?.leaderBallot,
-    clientService: led === undefined && !isWhole ? null : clientServiceStates.indexOf(led ? state : 'stopped'),
+    clientService: hasState ? clientServiceStates.indexOf(led ? state : 'stopped') : null,
   };
 }
