@@ -29,3 +29,8 @@ it('a client finding links to the runbook of its cause, or to the general runboo
   const runbooks = [finding('expired'), finding('putsRefused'), finding('dropped')].map(runbookForClientFinding);
   expect(runbooks).toEqual(['certificates-expired', 'quota-reached', 'clients-not-served']);
 });
+
+it('the headline of a standby that turns a client away does not suggest that it serves others', () => {
+  const findings = [{ kind: 'turnedAway' as const, memberSlots: [1], seenBy: [] }];
+  expect(clientServiceHeadline({ state: 'impaired', findings })).toBe('Clients are refused.');
+});

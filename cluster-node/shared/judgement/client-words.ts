@@ -66,7 +66,11 @@ const words: Readonly<Record<ClientFinding['kind'], Words>> = {
   },
   timedOut: { headlines: unanswered, reason: (at) => `Requests to ${at} time out` },
   internal: { headlines: refused, reason: (at) => `Requests to ${at} fail with internal errors` },
-  turnedAway: { headlines: refused, reason: (at) => `Clients call ${at}, which is a standby or frozen` },
+  // A closed cluster refuses all of its clients, not some.
+  turnedAway: {
+    headlines: [refused[0], refused[0]],
+    reason: (at) => `Clients call ${at}, which is a standby or frozen`,
+  },
   putsRefused: {
     headlines: ['Puts are refused.', 'Some puts are refused.'],
     reason: (at) => `Puts are refused at ${at} because of an alarm, the quota or an unfinished restore or recovery`,

@@ -74,7 +74,7 @@ export const requestRefusalDescriptions: Readonly<Partial<Record<RequestRefusalK
     ),
   },
   noCertificate: { ...misconfigured, why: 'it presented no certificate' },
-  protocol: { ...misconfigured, why: 'it did not use TLS, or used an unsupported version' },
+  protocol: { ...misconfigured, why: 'it did not use TLS, used an unsupported version, or broke the rules of HTTP/2' },
   aborted: {
     cause: 'clientsUnauthorized',
     isCommon: true,
