@@ -27,6 +27,7 @@ const FAILURE_TEXTS: Readonly<Record<UnavailableReason, string>> = {
   noLeader: 'it had no leader',
   timeout: 'the request timed out',
   stopping: 'it was stopping or out of service',
+  awaitsConsole: 'it was waiting for a console to finish a restore, a recovery or a new standby',
 };
 
 export interface RecorderSamplerDeps {

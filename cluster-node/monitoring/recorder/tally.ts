@@ -19,7 +19,7 @@ const STANDSTILL_MS = 1000;
 const noCounts = () => ({ reads: 0, failedWrites: 0, requestBytes: 0, longestSyncMs: 0, lateMs: 0, longestPauseMs: 0 });
 const noPeerCounts = () => ({ silentMs: 0, heartbeats: 0, lostHeartbeats: 0 });
 
-export type UnavailableReason = 'busy' | 'slowDisk' | 'noSpace' | 'noLeader' | 'timeout' | 'stopping';
+export type UnavailableReason = 'busy' | 'slowDisk' | 'noSpace' | 'noLeader' | 'timeout' | 'stopping' | 'awaitsConsole';
 
 interface PeerTally {
   heardAtMs: number;

@@ -453,7 +453,7 @@ export class NodeClientApiBackend implements ClientApiBackend {
   }
 
   #refusalOfChange(operation: KvOperation, by: Requester | undefined): NodeUnavailableError | null {
-    if (this.#recovery.refuses(operation, by)) return new NodeUnavailableError('stopping', false);
+    if (this.#recovery.refuses(operation, by)) return new NodeUnavailableError('awaitsConsole', false);
     const { kind, request } = operation;
     const { logDisk, memory, state, loop } = this.#deps;
     const isPut =

@@ -28,12 +28,12 @@ test.for<[string, KvOperation]>([
     { kind: 'leaseRenew', request: [1n] },
   ];
   for (const change of changes)
-    await expect(node.write(change)).rejects.toMatchObject({ reason: 'stopping', mayHaveHappened: false });
+    await expect(node.write(change)).rejects.toMatchObject({ reason: 'awaitsConsole', mayHaveHappened: false });
   expect(await node.port.changeMembers({ kind: 'remove', memberSlot: 2 }, TIMEOUT_MS)).toEqual({ kind: 'notLeader' });
   await node.port.readBarrier(TIMEOUT_MS);
   expect(node.machine.appliedUpTo).toBe(0);
 
-  await expect(asConsole(node, put('a'))).rejects.toMatchObject({ reason: 'stopping' });
+  await expect(asConsole(node, put('a'))).rejects.toMatchObject({ reason: 'awaitsConsole' });
   await asConsole(node, testWrite);
   await node.write(put('a', 'served'));
   expect(node.valueOf('a')).toBe('served');
@@ -55,7 +55,7 @@ test('a recovered node is alive, but neither ready nor healthy, until the test w
 
 test('a restored node waits for the console too', async () => {
   const node = await start(restored);
-  await expect(node.write(put('a'))).rejects.toMatchObject({ reason: 'stopping' });
+  await expect(node.write(put('a'))).rejects.toMatchObject({ reason: 'awaitsConsole' });
   await asConsole(node, put(TEST_KEY));
   await node.write(put('a', 'served'));
   expect(node.valueOf('a')).toBe('served');

@@ -91,7 +91,7 @@ function describeFailure(error: unknown): string {
   const { tooManyRequests: busy, noSpace, noLeader, timeout, stopped: stopping } = etcdErrors;
   const reason = error instanceof NodeUnavailableError ? error.reason : 'timeout';
   if (reason === 'slowDisk') return 'the disk of this node is stalled or too slow';
-  return { busy, noSpace, noLeader, timeout, stopping }[reason].message;
+  return { busy, noSpace, noLeader, timeout, stopping, awaitsConsole: stopping }[reason].message;
 }
 
 /** The alarms that affect this node's clients. Other members' own alarms do not, as long as the rest form a quorum. */

@@ -66,6 +66,8 @@ const unavailable: Record<NodeUnavailableError['reason'], EtcdError> = {
   noLeader: etcdErrors.noLeader,
   timeout: etcdErrors.timeout,
   stopping: etcdErrors.stopped,
+  // etcd has no such state. Its clients know that a write with this error has not happened.
+  awaitsConsole: etcdErrors.stopped,
 };
 
 /** A client must not take these errors to mean that its write did not happen. */
@@ -76,6 +78,7 @@ const outcomeUnknown: Record<NodeUnavailableError['reason'], EtcdError> = {
   noLeader: etcdErrors.timeoutLeaderLost,
   timeout: etcdErrors.timeout,
   stopping: etcdErrors.timeoutConnectionLost,
+  awaitsConsole: etcdErrors.timeout,
 };
 
 /** The reason behind an error from `rethrowAsGrpcError`. null: it is another error. */
