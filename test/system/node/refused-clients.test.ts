@@ -33,16 +33,18 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-function put(user: string, { endpoint = endpointOf(node.member), timeout = '10s' } = {}): Promise<unknown> {
+const PUT = ['put', 'a/1', 'x'];
+
+function etcdctl(user: string, { endpoint = endpointOf(node.member), timeout = '10s', words = PUT } = {}) {
   const flags = [`--endpoints=${endpoint}`, `--cacert=${join(node.dir, 'only-ca.pem')}`, `--user=${user}`];
   const timeouts = [`--dial-timeout=${timeout}`, `--command-timeout=${timeout}`];
-  return promisify(execFile)(ETCDCTL, [...flags, ...timeouts, 'put', 'a/1', 'x']);
+  return promisify(execFile)(ETCDCTL, [...flags, ...timeouts, ...words]);
 }
 
 /** Repeats the failing attempt beside a good put, until the node reports this failure with this error. */
 function reportOn(fail: () => Promise<unknown>, failure: string, error: RegExp) {
   const attempt = async () => {
-    await Promise.all([put('alice:secret of alice'), fail().catch(() => null)]);
+    await Promise.all([etcdctl('alice:secret of alice'), fail().catch(() => null)]);
     const all = lastingFailuresIn((await node.sample()).serving);
     return all.find((one) => one.failure === failure && error.test(one.lastError ?? ''));
   };
@@ -51,8 +53,8 @@ function reportOn(fail: () => Promise<unknown>, failure: string, error: RegExp) 
 
 test('a TCP check and one wrong password raise nothing', async () => {
   await enableAuth(await clientOf(cluster, node));
-  await put('alice:secret of alice');
-  await expect(put('alice:typo')).rejects.toThrow('authentication failed');
+  await etcdctl('alice:secret of alice');
+  await expect(etcdctl('alice:typo')).rejects.toThrow('authentication failed');
   for (let count = 0; count < 10; count++) {
     const socket = connect(node.member.clientPort, node.member.address);
     await once(socket, 'connect');
@@ -62,8 +64,19 @@ test('a TCP check and one wrong password raise nothing', async () => {
   expect([serving.refusal, lastingFailuresIn(serving)]).toEqual([null, []]);
 });
 
+test('a user that was never served is reported when its puts are denied, but not for its health checks', async () => {
+  const namesNow = async () => lastingFailuresIn((await node.sample()).serving).map(({ client }) => client);
+  for (const name of ['monitor', 'batch'])
+    await etcdctl('root:secret of root', { words: ['user', 'add', `${name}:sesame`] });
+  const check = () => etcdctl('monitor:sesame', { words: ['endpoint', 'health'] }).catch(() => null);
+  // The health checks begin first, and so would be reported first.
+  for (let count = 0; count < 3; count++) await check();
+  await reportOn(() => check().then(() => etcdctl('batch:sesame')), 'denied', /permission denied/);
+  expect(await namesNow()).toEqual(['batch at 127.0.0.1']);
+});
+
 test('an old password that is retried with a short timeout is reported with its user, and not as timeouts', async () => {
-  const found = await reportOn(() => put('root:old', { timeout: '1s' }), 'unauthenticated', /"root" exists/);
+  const found = await reportOn(() => etcdctl('root:old', { timeout: '1s' }), 'unauthenticated', /"root" exists/);
   expect(found).toMatchObject({
     client: 'root at 127.0.0.1',
     lastError: 'Auth/Authenticate: the user "root" exists, but the password was wrong',
@@ -74,7 +87,7 @@ test('an old password that is retried with a short timeout is reported with its 
 
 test("a name that the node's certificate lacks is reported", async () => {
   const endpoint = `https://localhost:${node.member.clientPort}`;
-  const found = await reportOn(() => put('alice:secret of alice', { endpoint, timeout: '1s' }), 'aborted', /lacks/);
+  const found = await reportOn(() => etcdctl('alice:secret of alice', { endpoint, timeout: '1s' }), 'aborted', /lacks/);
   expect(found.lastError).toBe(`the node's certificate lacks the name "localhost", which the client asked for`);
 });
 

@@ -100,6 +100,8 @@ export class MeteredCall {
   isDelivering = false;
   /** The call changes keys. A transaction counts as a write until it is known to be read-only. */
   isWrite: boolean;
+  /** The call is the read of `etcdctl endpoint health`. It may be denied, and is meant to fail at a closed cluster. */
+  isHealthCheck = false;
   /** The lowest `maxTxnOps` that admits the call. 0: it is not a transaction. */
   txnOps = 0;
   /** An operator's limit delays or refuses the current request. */

@@ -206,13 +206,13 @@ export class ClientLockoutTracker {
   /** How long such refusals must last to count by themselves. null: they count only against a client's successes. */
   #patienceWith(call: Call, failure: Failing['failure'], nowMs: number): (() => number) | null {
     const { who, refusal, isNameLacking, isAlert } = call;
-    const { address, certificate } = who.client;
-    if (isConsoleClient(who.client)) return null;
+    const { address } = who.client;
+    if (isConsoleClient(who.client) || call.isHealthCheck) return null;
     const isOfClient =
       Boolean(refusal ?? isNameLacking) ||
       (NO_LOCKOUT.has(failure) && failure !== 'slow') ||
       (isAlert && this.#marks.has(address)) ||
-      ((failure === 'expired' || failure === 'untrusted') && certificate !== null && this.#marks.has(certificate));
+      this.#hasCredentials(who, failure);
     if (isOfClient) return () => PERSISTENT_FAILURES.ms;
     if (!AMBIGUOUS.has(failure)) return null;
     // A load balancer's health check fails from the start. A client that has broken had worked for a while.
@@ -221,6 +221,16 @@ export class ClientLockoutTracker {
       nowMs - firstServedAtMs > HEALTH_CHECK_MS &&
       nowMs - servedAtMs < MAX_CLIENT_BACKOFF_MS;
     return () => (this.#marks.has(address) && this.#known.values().some(hadWorked) ? SCAN_MS : Infinity);
+  }
+
+  /** Such a client is no stranger, even if it has worked only at another node, or before this one started. */
+  #hasCredentials({ key, client: { certificate } }: KeyedClient, failure: Failing['failure']): boolean {
+    // Only a user that exists is denied. A known one is judged against its successes.
+    if (failure === 'denied') return !this.#known.has(key);
+    if (certificate === null) return false;
+    // A certificate that works here gets this error whenever a token expires.
+    if (failure === 'unauthenticated') return !this.#marks.has(certificate);
+    return failure === 'expired' || (failure === 'untrusted' && this.#marks.has(certificate));
   }
 
   /** True if no refused client's name was ever served, or if the node has never had a regular client. */

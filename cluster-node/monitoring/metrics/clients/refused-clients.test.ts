@@ -19,13 +19,14 @@ beforeEach(() => {
   meter = new ClientMeter(() => nowMs);
 });
 
-function callOf(certificate: string): MeteredCall {
-  const client = { address: ADDRESS, certificate, user: null };
+function callOf(certificate: string | null, user: string | null = null): MeteredCall {
+  const client = { address: ADDRESS, certificate, user };
   return new MeteredCall(meter, put, { key: clientKey(client), client });
 }
 
-function turnAway(): void {
-  const call = callOf('shop');
+const healthCheck = () => Object.assign(callOf('monitor'), { isHealthCheck: true });
+
+function turnAway(call = callOf('shop')): void {
   call.refusal = { outcome: 'turnedAway', error: 'this cluster is a standby' };
   call.failed({ code: grpcCode.unavailable, message: 'there is no connection available' });
 }
@@ -53,7 +54,7 @@ function findings(isClosed = false) {
 }
 
 it('a client that a standby has never served is reported after 8 s of refusals, until the promotion', () => {
-  expect(run(10, turnAway, true)).toEqual([8, 9]);
+  expect(run(10, () => turnAway(), true)).toEqual([8, 9]);
   expect(findings(true)).toEqual([
     [
       'Requests of shop at 10.0.0.9 keep failing at node-1: cluster closed to clients.',
@@ -63,8 +64,12 @@ it('a client that a standby has never served is reported after 8 s of refusals, 
   expect([findings(false), meter.totals().calls]).toEqual([[], { turnedAway: 10 }]);
 });
 
+it("a load balancer's health check at a standby is not reported", () => {
+  expect(run(300, () => turnAway(healthCheck()), true)).toEqual([]);
+});
+
 it('three commands at a standby are not reported, although each retries for 5 s, but a fourth is', () => {
-  const command = (second: number) => second % 60 < 5 && Array.from({ length: 20 }, turnAway);
+  const command = (second: number) => second % 60 < 5 && Array.from({ length: 20 }, () => turnAway());
   expect(run(200, command, true)[0]).toBe(180);
 });
 
@@ -92,6 +97,25 @@ it.each([
 });
 
 it.each([
+  ['a revoked permission', () => callOf(null, 'batch').failed(authErrors.permissionDenied)],
+  ['a deleted user', () => callOf('batch').failed(authErrors.userEmpty)],
+  ['an expired certificate', handshake('expired', { name: 'batch' })],
+])('a client with %s is reported by a node that has never served it', (_, refuse) => {
+  expect(run(10, refuse)).toEqual([8, 9]);
+  expect(findings()[0]?.[0]).toContain('Requests of batch at 10.0.0.9 keep failing');
+});
+
+it('tokens that keep expiring are not reported, although their refusals name no user', () => {
+  const logInAgain = () => {
+    callOf('pods').failed(authErrors.invalidToken);
+    callOf('pods', 'ann').succeeded();
+  };
+  expect(run(300, logInAgain)).toEqual([]);
+});
+
+it.each([
+  ['a denied health check', () => healthCheck().failed(authErrors.permissionDenied)],
+  ['a caller without any credentials', () => callOf(null).failed(authErrors.userEmpty)],
   ["etcdctl's spare connections", handshake('aborted')],
   ['a health check without a certificate', handshake('noCertificate')],
   ['a health check without TLS', handshake('protocol')],

@@ -23,7 +23,7 @@ export interface HandshakeDetails {
 
 /** A failed call or handshake. */
 export type FailedAttempt = Pick<MeteredCall, 'who' | 'isWrite'> &
-  Partial<Pick<MeteredCall, 'ordinal' | 'method' | 'prefix' | 'rejection' | 'refusal'>> &
+  Partial<Pick<MeteredCall, 'ordinal' | 'method' | 'prefix' | 'rejection' | 'refusal' | 'isHealthCheck'>> &
   Omit<HandshakeDetails, 'name'>;
 
 /** What is kept of a client's last failure. It is put into words only if the failures last. */

@@ -46,10 +46,16 @@ const FOR_OPERATORS = [
   LOCAL_SNAPSHOT_METHOD,
 ];
 
+const RANGE_METHOD = '/etcdserverpb.KV/Range';
+/** The encoded request for the key "health". */
+const HEALTH_REQUEST = Buffer.from('\n\x06health');
+const isHealthCheck = (path: string, request: Uint8Array) =>
+  request.length === HEALTH_REQUEST.length && path === RANGE_METHOD && HEALTH_REQUEST.equals(request);
+
 /** A standby connects with these calls, also to a closed cluster. They show no keys, and check the caller themselves. */
 const isStandbyGreeting = (path: string, request: Uint8Array) =>
   path === '/etcdserverpb.Auth/Authenticate' ||
-  (path === '/etcdserverpb.KV/Range' && Buffer.compare(request, REVISION_REQUEST) === 0);
+  (path === RANGE_METHOD && Buffer.compare(request, REVISION_REQUEST) === 0);
 
 const closedBecause = (error: string): DeliberateRefusal => ({ outcome: 'turnedAway', error });
 const AS_STANDBY = closedBecause('this cluster is a standby, and serves no clients until it is promoted');
@@ -86,6 +92,7 @@ export function withPermissionChecks(
         return method(request, call);
       };
       return (request, call) => {
+        if (isHealthCheck(path, request)) call.counted.isHealthCheck = true;
         const wait = call.caller.claimsToBeStandby && isStandbyGreeting(path, request) ? waitForNode : waitFor;
         return wait(call, call.timeoutMs, isServing)?.then(() => checked(request, call)) ?? checked(request, call);
       };
