@@ -112,6 +112,8 @@ test('an incident summary puts a node that is still stopped before an earlier sl
   facts.toUnixMs = at(60);
   suffer([1, 2, 3], { commitP99Ms: 491, lateMs: 700, cpuWaitMs: 700, longestPauseMs: 200 });
   node(3).samples.splice(48);
+  // If its clients had no other node, the stop would be the main effect.
+  for (const sample of node(3).samples) sample.writes = 0;
   node(3).lastRun = { way: 'stopped', text: 'was stopped', agoMs: 13_000 };
   const summary = incidentSummary(explainIncident(facts));
   expect(summary.slice(1, 5).join()).toMatch(/^Still down,.*node-3 on db3 was stopped.*synod node start node-3/);
