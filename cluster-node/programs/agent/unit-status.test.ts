@@ -45,7 +45,7 @@ it('a failed unit is shown with the reason for its exit', () => {
   });
   expect(exit(2)).toMatch(/code 2 \(badConfig\), which means that a restart cannot help/);
   expect(exit(3)).toBe('the node exited with code 3 (portUnavailable)');
-  expect(exit(226)).toMatch(/data disk/);
+  expect(exit(226)).toBe('systemd could not set up the mount namespace of the unit');
   expect(exit(203)).toMatch(/program/);
   expect(why({ Result: 'start-limit-hit' }).reason).toMatch(/too often/);
   expect(why({ Result: 'watchdog', ExecMainCode: 2, ExecMainStatus: 6 }).reason).toMatch(/watchdog/);

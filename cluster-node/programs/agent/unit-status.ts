@@ -161,7 +161,7 @@ function whyExited(code: number | null): Down {
 const bySystemdCode: Readonly<Record<number, string>> = {
   203: 'the program named in the unit does not exist or cannot be executed',
   217: 'the user named in the unit does not exist',
-  226: 'systemd cannot set up its directories: is the data disk mounted, and is /tmp writable?',
+  226: 'systemd could not set up the mount namespace of the unit',
 };
 
 export function serviceStateOf(nodeId: string, unit: string, status: SystemdUnitStatus): ServiceState {

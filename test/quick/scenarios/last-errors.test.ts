@@ -103,6 +103,16 @@ test('the status calls a fatal signal a crash, shows its fatal line, and sends n
   ]);
 });
 
+test.for(['restarting', 'failed'] as const)(
+  'the status of a %s node that systemd could not start points to the log and the drop-ins, and guesses no cause',
+  (state) => {
+    const service = { state, pid: null, exitReason: 'notStarted', lastError: 'exit status 226/NAMESPACE' } as const;
+    const diagnoses = diagnosesOf(statusWith({ 2: { sample: false, service } }));
+    expect(diagnoses).toMatchObject([{ nextStep: expect.stringMatching(/^See the log of node-2 .*drop-ins/) }]);
+    expect(JSON.stringify(diagnoses)).not.toMatch(/plan|missing|configuration/i);
+  },
+);
+
 test('a post-mortem calls a fatal signal a crash', () => {
   end(2, 'failed', { exitReason: 'fatalSignal' });
   const explanation = explainIncident(facts);

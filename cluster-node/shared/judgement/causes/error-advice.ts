@@ -40,6 +40,11 @@ export function adviceOnError(known: AdviceTargets & CauseDetails): AdviceStep |
       `Free the port on ${hosts} that is named in the log of ${nodes}; the node recovers automatically.`,
       ['showLog'],
     ];
+  if (error.exitReason === 'notStarted')
+    return [
+      `See the log of ${nodes} for why it could not be started, and fix that on ${hosts}. Under systemd, systemctl cat shows the unit with its drop-ins.${known.isDown ? ' Then start the node.' : ''}`,
+      known.isDown ? ['showLog', 'startNode'] : ['showLog'],
+    ];
   if (error.exitReason === 'timeout') {
     const check = `Check whether ${hosts} is short of memory or CPU, or its data disk hangs.`;
     return known.isDown ? [`${check} Then start ${nodes}.`, ['showHost', 'startNode']] : [check, ['showHost']];

@@ -88,7 +88,6 @@ export const nodeCauses = {
     exits: {
       keyUnreadable: 'could not read its key or certificate file',
       badConfig: 'could not use its configuration or certificates',
-      notStarted: 'could not be started because its program, user or directories were missing',
     },
     alarms: { certificatesUnusable: 'could not load its key or certificate file' },
     advice: ({ nodes }) => [`Apply the plan to rewrite the configuration and keys of ${nodes}.`, ['applyPlan']],
@@ -135,6 +134,7 @@ export const nodeCauses = {
     title: 'Exited with an error',
     brief: (nodes) => `${nodes} exited with an error`,
     exits: {
+      notStarted: 'could not be started',
       portUnavailable: 'could not listen on its port',
       timeout: 'took too long to start or to stop',
       dataLocked: 'found its data directory in use by another process',

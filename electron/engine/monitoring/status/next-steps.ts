@@ -72,6 +72,7 @@ export const causeOfCure = {
 const LASTING_EXITS: ReadonlySet<ExitReason> = new Set([
   'badConfig',
   'keyUnreadable',
+  'notStarted',
   'outOfMemory',
   'diskFull',
   'outOfDescriptors',

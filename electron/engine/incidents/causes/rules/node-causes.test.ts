@@ -27,6 +27,7 @@ test.for([
   ['diskFull', 'diskFull'],
   ['watchdog', 'paused'],
   ['crashed', 'failed'],
+  ['notStarted', 'failed'],
 ] as const)('the exit %s is the cause %s, and an error is not ruled out beside it', ([exitReason, cause]) => {
   end(2, 'failed', { exitReason });
   expect(named()).toEqual([`${cause} 2`]);
