@@ -28,7 +28,7 @@ export interface NodeExitStatus {
   readonly place?: string;
 }
 
-/** The message of any other error is left to the log, because it might quote data. */
+/** Viewers and alert receivers see `text`, unless there is a system error. So it must quote no key, value or secret. */
 export function exitDetailsOf({ code, text, place }: NodeExitStatus, error: unknown): NodeExitDetails {
   return {
     exitReason: exitReasonOf({ code, signal: null }),

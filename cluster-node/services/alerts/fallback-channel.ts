@@ -19,7 +19,7 @@ import { formatExitNotice } from './exit-notice.ts';
 
 const WITHIN_MS = 2500;
 const MAX_CHARACTERS = 65_536;
-/** A node that cannot start delays its exit by at most this long. */
+/** A node that cannot start waits this long for its peers to take the notice. */
 const NOTICE_WITHIN_MS = 1000;
 
 interface Membership {
