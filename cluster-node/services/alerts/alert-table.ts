@@ -15,6 +15,7 @@ import {
   type Alert,
   compareAlertsByUrgency,
   alertConditionOf,
+  errorNewsOf,
   isAlertSilenced,
   mergeAlerts,
   pendingNotification,
@@ -153,9 +154,12 @@ export class AlertTable {
     if (alert === undefined) return;
     const before = deliveryStateFor(alert, receiver);
     const atUnixMs = Math.max(unixMs, (before?.atUnixMs ?? 0) + 1);
-    const named = [before?.round === sent.round ? before.news : [], sent.news, sent.advice?.cause].flatMap(
-      (one) => one ?? [],
-    );
+    const named = [
+      before?.round === sent.round ? before.news : [],
+      sent.news,
+      sent.advice?.cause,
+      errorNewsOf(sent),
+    ].flatMap((one) => one ?? []);
     const delivered = { round: sent.round, of, atUnixMs, news: [...new Set(named)].slice(-MAX_DELIVERED_NEWS) };
     this.#alerts.set(alert.key, { ...alert, told: { ...alert.told, [receiver]: delivered } });
   }
@@ -349,7 +353,7 @@ function wordsOf(trouble: LocatedHealthProblem) {
     finding: condition,
     cause,
     advice,
-    news: [...news],
+    news: [...news, ...errorNewsOf(trouble)],
     title,
     pastTitle: past.title,
     ...short,

@@ -3,7 +3,7 @@
  * to each other and merge them. So any node can send what is due, and none repeats what another has sent.
  */
 import * as z from 'zod';
-import { lastErrorsSchema, withLastErrors } from '../../shared/contract/common/last-error.ts';
+import { lastErrorsSchema, type WithLastErrors, withLastErrors } from '../../shared/contract/common/last-error.ts';
 import type { AlertSilence } from '../../shared/contract/services/alert-settings.ts';
 import { documentedKindsOf, incidentKindOf } from '../../shared/judgement/documented-kinds.ts';
 import { healthConditionNames } from '../../shared/judgement/judge.ts';
@@ -34,7 +34,7 @@ export const alertSchema = z.object({
   cause: z.enum(healthConditionNames).optional().catch(undefined),
   /** From the catalog of causes. Missing: no cause is known. */
   advice: z.object({ cause: z.string(), text: z.string(), runbook: z.string().optional() }).optional(),
-  /** The cause and the clients that the text names. A receiver gets the alert again if one of them is new. */
+  /** The cause, the clients and `ERROR_NEWS`, if the text has them. A receiver gets the alert again if one is new. */
   news: z.array(z.string()).optional(),
   title: z.string(),
   pastTitle: z.string(),
@@ -60,6 +60,10 @@ export const alertSchema = z.object({
   told: z.record(z.string(), deliveredSchema),
 });
 export type Alert = z.infer<typeof alertSchema>;
+
+/** All last errors are one piece of news, so that errors that keep changing repeat an alert only once. */
+const ERROR_NEWS = 'last error';
+export const errorNewsOf = ({ lastErrors }: WithLastErrors) => (lastErrors?.length ? [ERROR_NEWS] : []);
 
 export function deliveryStateFor({ told }: Alert, receiver: string): Alert['told'][string] | undefined {
   return Object.hasOwn(told, receiver) ? told[receiver] : undefined;

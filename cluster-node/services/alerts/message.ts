@@ -60,7 +60,7 @@ export function alertItemOf({ alert, of, isUpdate }: AlertNotice, { cluster, clu
   const lines =
     endedAtUnixMs === null
       ? [
-          isUpdate ? 'Update: a cause or another affected client is now known.' : '',
+          isUpdate ? 'Update: a cause, an error or another affected client is now known.' : '',
           text,
           ...lastErrorLines(alert),
           where && `Where: ${where}`,

@@ -36,6 +36,22 @@ test.each([20, 200])('a cause that becomes known %i s into an outage is sent onc
   ]);
 });
 
+test('an alert that went out without an error is sent once more, however often its error changes', async () => {
+  const site = await calm(3);
+  site.down.add(3);
+  await site.run(120);
+  for (const lastError of ['EHOSTUNREACH', 'ETIMEDOUT', 'ECONNRESET']) {
+    for (const slot of [1, 2]) site.extras.set(slot, { linkErrors: [{ memberSlot: 3, lastError }] });
+    await site.run(60);
+  }
+  const own = notices(site).filter(({ alert }) => alert.condition !== 'noMargin');
+  expect(own.map(({ alert, isUpdate }) => [alert.lastErrors?.map(({ text }) => text), isUpdate])).toEqual([
+    [undefined, undefined],
+    [[expect.stringContaining('EHOSTUNREACH')], true],
+  ]);
+  expect(site.messages).toHaveLength(2);
+});
+
 test('a node whose host refuses connections is reported as down, not as silent', async () => {
   const site = await calm(3);
   site.down.add(3);
