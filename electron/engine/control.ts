@@ -92,8 +92,9 @@ export function composeControlPlane(outside: EngineEnvironment) {
   const background = new BackgroundWork(log);
   const audit = new AuditLog({ store, clock });
   audit.follow(operations);
-  const observations: ObservationStore = new ObservationStore((clusterId, ended) =>
-    pollBriefSamples(store.listMembers(clusterId), { agents, observations, clock }, ended),
+  const observations: ObservationStore = new ObservationStore(
+    (clusterId, ended) => pollBriefSamples(store.listMembers(clusterId), { agents, observations, clock }, ended),
+    background.signal,
   );
   const ledger = new FaultLedger({ store, agents, natureOf: faultTraitsOf, log, clock, background });
   const leaders = new LeaderChanges(clock);

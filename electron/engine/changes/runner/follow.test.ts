@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { clusterStatusOf } from '../../monitoring/status/cluster-status.ts';
 import { type Change, NOW, observedExample } from '../../monitoring/status/observed-under-test.ts';
-import { catchUpTargetSlot, hasReportsSince, isInSync } from './follow.ts';
+import { ObservationStore } from '../../monitoring/telemetry/observations.ts';
+import { awaitHostReports, catchUpTargetSlot, hasReportsSince, isInSync } from './follow.ts';
 
 const OLD = { ageMs: 500 };
 const NEW = { ageMs: 50 };
@@ -40,4 +41,12 @@ test('a node that has decided a slot but not applied it has not caught up', () =
 test("neither a node's old process nor a node without a sample counts as caught up", () => {
   const { members } = statusWith({ 2: { sample: { pid: 7 } }, 3: { sample: false } });
   expect(members.map((member) => isInSync(member, { head: 1000, exceptPid: 7 }))).toEqual([true, false, false]);
+});
+
+test('a wait for reports without a signal of its own ends when the engine closes', async () => {
+  const engine = new AbortController();
+  const port = { observations: new ObservationStore(undefined, engine.signal), status: () => statusWith({}) };
+  const waiting = awaitHostReports(port, { clusterId: 'c' }, () => false);
+  engine.abort(new Error('closing'));
+  await expect(waiting).rejects.toThrow('closing');
 });

@@ -21,10 +21,13 @@ export function waitForStatus<T>(
   return port.observations.waitFor(() => probe(port.status(wait.clusterId)), { ...wait, isSlow });
 }
 
-/** The status once `holds` is true of it, or once all hosts have had time to report. None reports before an upgrade. */
+/**
+ * The status once `holds` is true of it, or once all hosts have had time to report. None reports before an upgrade.
+ * Without a signal, it rejects when the engine closes.
+ */
 export async function awaitHostReports(
   port: StatusSource,
-  { clusterId, signal = new AbortController().signal }: { clusterId: string; signal?: AbortSignal | undefined },
+  { clusterId, signal = port.observations.closing }: { clusterId: string; signal?: AbortSignal | undefined },
   holds: (status: ClusterStatus) => boolean,
 ): Promise<ClusterStatus> {
   const wait = { clusterId, timeoutMs: progressTimeoutsMs.reports, signal };

@@ -35,6 +35,8 @@ const NO_PERCENTILES = {
 };
 
 export class ObservationStore {
+  /** Aborts when the engine begins to close. */
+  readonly closing: AbortSignal;
   readonly #hosts = new Map<string, HostObservation>();
   readonly #listed = new Map<string, { nodeIds: string[]; sinceUnixMs: number }>();
   readonly #nodes = new Map<string, NodeObservation>();
@@ -45,7 +47,11 @@ export class ObservationStore {
   readonly #onWait: (clusterId: string, ended: AbortSignal) => void;
 
   /** `onWait` is called when somebody begins to wait for news of a cluster. */
-  constructor(onWait: (clusterId: string, ended: AbortSignal) => void = () => undefined) {
+  constructor(
+    onWait: (clusterId: string, ended: AbortSignal) => void = () => undefined,
+    closing = new AbortController().signal,
+  ) {
+    this.closing = closing;
     this.#onWait = onWait;
   }
 
