@@ -163,8 +163,9 @@ export class AuditLog {
   }
 
   /**
-   * Signs with the new CA the entries that the old one has signed. Call it just before the old CA is dropped. Only the
-   * console that drops it may vouch: one that learns of it later may have read entries that a leaked key has signed since.
+   * Signs with the current CA the entries that another trusted CA has signed. Call it just before that CA is dropped.
+   * Only the console that drops it may vouch: one that learns of it later may have read entries that a leaked key has
+   * signed since.
    */
   vouch(clusterId: string): Promise<void> {
     return this.#vouch(clusterId);

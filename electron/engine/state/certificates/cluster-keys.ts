@@ -200,7 +200,7 @@ export class ClusterTlsKeys {
   /**
    * Ends a rotation on this computer, so that a plan shows what the hosts lack. Reverts to the old CA if possible, and
    * otherwise keeps the issued certificates. In both cases the clients' files match afterwards. Can be repeated.
-   * `beforeCaDropped` runs while the new CA signs and the old one is still trusted.
+   * `beforeCaDropped` runs while the CA that stays signs, and the other one is still trusted.
    */
   async giveUpRotation(nodeIds: readonly string[], beforeCaDropped?: () => Promise<void>): Promise<void> {
     const { rotation } = this;
@@ -213,6 +213,7 @@ export class ClusterTlsKeys {
       await this.renewClients({ all: false });
       // After a lost key, the CA that was meant to replace all others is this console's own CA.
       const dropped = (await loadCaCertificates([rotation.nextDir])).find((one) => one !== old?.certificate);
+      if (dropped !== undefined) await beforeCaDropped?.();
       const kept = (await loadCaCertificates([this.dir])).filter((one) => one !== dropped);
       await writeDurably(this.#file('ca.pem'), kept.join(''));
       await rotation.abandon();

@@ -29,6 +29,12 @@ async function othersAt({ calls }: Desk): Promise<string[]> {
   return entries.reverse().map(({ kind, result, signature }) => `${kind} ${result} ${signature}`);
 }
 
+/** The signature of each replacement of certificates. */
+async function rotationsAt({ calls }: Desk) {
+  const entries = await calls.audit.list({ limit: 100 });
+  return entries.filter(({ kind }) => kind === 'certificatesRotate').map(({ signature }) => signature);
+}
+
 async function logOn(number: number, desk: Desk, stage: Stage) {
   const path = auditLogPathOf(stage.place.node((await desk.nodeOn(number)).nodeId));
   const { files } = stage.host(number);
@@ -222,6 +228,29 @@ describe('the audit log of a cluster', () => {
       expect((await othersAt(await adopted(stage))).toSorted()).toEqual([...genuine, ...forged]);
     },
   );
+
+  story(
+    'stays signed if a CA replacement fails after its pause and is abandoned for the old CA',
+    async (ann, stage) => {
+      await ann.done(ann.rotate({ authority: true }));
+      stage.refuseSsh([3]);
+      await ann.reopen();
+      expect(await ann.failure(ann.rotate({ finish: true }))).toMatchObject({ message: saying('would be cut off') });
+      stage.refuseSsh([]);
+      await ann.reopen();
+      await ann.done(ann.run({ kind: 'abandon', clusterId: ann.clusterId }, { kind: 'lockout' }));
+      await ann.done(ann.apply());
+      for (const desk of [ann, await adopted(stage)]) expect(await rotationsAt(desk)).toEqual(['signed', 'signed']);
+    },
+  );
+
+  story('stays signed if a CA replacement is interrupted and then abandoned for the new CA', async (ann, stage) => {
+    await ann.done(ann.rotate({ authority: true }));
+    await ann.killedBefore('Enter the phase forgetOld', ann.rotate({ finish: true }));
+    await ann.done(ann.run({ kind: 'abandon', clusterId: ann.clusterId }, { kind: 'lockout' }));
+    await ann.done(ann.apply());
+    for (const desk of [ann, await adopted(stage)]) expect(await rotationsAt(desk)).toEqual(['signed', 'signed']);
+  });
 
   story("stays signed on a standby that follows its source's CA replacement", async (ann) => {
     await createStandby(ann, [4]);
