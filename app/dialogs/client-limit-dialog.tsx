@@ -71,7 +71,6 @@ export function ClientLimitDialog({
       title="Limit a client"
       verb="Limit the client"
       testId="limit-run"
-      terms={{ runsOnEnter: true }}
       request={form.order}
       preview={{
         follows: 'typing',

@@ -64,7 +64,7 @@ interface ContentProps {
   readonly note?: ReactNode;
   /** Fields that must be in sight with the buttons. */
   readonly aboveButtons?: ReactNode;
-  /** Enter was pressed in a field that belongs to no form of its own. */
+  /** Enter was pressed in a text field that belongs to no form of its own. */
   readonly onEnter?: (() => void) | undefined;
   readonly children: ReactNode;
 }
@@ -183,8 +183,11 @@ export function DialogContent(props: ContentProps) {
   );
 }
 
+/** Enter on these is meant to choose something. */
+const CHOICES = '[type=file], [type=checkbox], [type=radio]';
+
 /** React also passes up the keys of a dialog that was opened from this one. */
 function isSubmitKey({ key, repeat, nativeEvent, target, currentTarget }: KeyboardEvent): boolean {
-  const isField = target instanceof HTMLInputElement && target.type !== 'file' && target.form === null;
+  const isField = target instanceof HTMLInputElement && !target.matches(CHOICES) && target.form === null;
   return key === 'Enter' && !repeat && !nativeEvent.isComposing && isField && currentTarget.contains(target);
 }

@@ -32,8 +32,8 @@ interface Conditions extends Questions {
   /** The audit keeps a reason for this change. */
   readonly asksWhy?: boolean;
   /**
-   * Enter in a field runs the change, as it does after a typed confirmation. Do not set this for a disruptive change
-   * without input: a repeated Enter would skip its preview.
+   * Enter in a field runs the change, as it does after a typed confirmation. Do not set this for a change that
+   * deletes or disrupts: an Enter may come before the preview.
    */
   readonly runsOnEnter?: boolean;
   readonly closeLabel?: string | undefined;

@@ -1,7 +1,7 @@
 /** Typical input mistakes in the console's forms. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Browser } from 'playwright-core';
+import type { Browser, Locator } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runChange } from '../../../electron/contract/change-kinds.ts';
 import { isBuilt } from '../../fixtures/cli/synod.ts';
@@ -123,6 +123,34 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     await field('Name').press('Enter');
     await here.shown(here.at('roles'), /readers/);
     await here.dialog.waitFor({ state: 'hidden' });
+  });
+
+  it('runs no change on an Enter in a client limit, in the retention or on a checkbox', async () => {
+    const before = await client.audit.list({ limit: 1 });
+    const pressEnter = async (input: Locator, run: Locator) => {
+      await input.press('Enter');
+      await run.click({ trial: true });
+      await input.press('Enter');
+      await run.click({ trial: true });
+      await here.closeDialog();
+    };
+    await open(`cluster/${clusterId}/clients`);
+    await here.page.keyboard.press('Control+k');
+    await here.at('palette').getByRole('combobox').fill('limit a client');
+    await here.page.getByRole('option', { name: /^Limit a client/ }).click();
+    await field('Client').fill('billing');
+    await field('Requests per second').fill('0');
+    await pressEnter(field('Client'), here.at('limit-run'));
+    await open(`cluster/${clusterId}/backups`);
+    await here.at('backup-schedule').click();
+    await field('Keep').fill('1h');
+    await pressEnter(field('Keep'), here.at('work-run'));
+    await open(`cluster/${clusterId}/access`);
+    await here.at('user-add').click();
+    await field('Name').fill('eve');
+    await field('Set a password').uncheck();
+    await pressEnter(field('Set a password'), here.at('key-change'));
+    expect(await client.audit.list({ limit: 1 })).toEqual(before);
   });
 
   it('deletes a key whose typed name is followed by a space and Enter', async () => {

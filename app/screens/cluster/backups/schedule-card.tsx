@@ -111,7 +111,8 @@ export function BackupScheduleDialog({ cluster, onClose, turnsOn }: ClusterDialo
       verb={isOff && changesInterval ? 'Turn on backups' : 'Save'}
       terms={{
         asksWhy: changesKeep,
-        runsOnEnter: true,
+        // A shorter retention deletes backups.
+        runsOnEnter: !changesKeep,
         obstacle: !changesInterval && !changesKeep && NOTHING_TO_CHANGE,
       }}
       request={form.order && { kind: 'backupSettings', clusterId, keep: form.order.keep }}
