@@ -4,7 +4,7 @@ import { useEffect, useMemo, useState } from 'react';
 import { pluralizeWithCommas } from '../../cluster-node/shared/contract/common/wording.ts';
 import type { JournalScope } from '../../electron/contract/monitoring/journal.ts';
 import { selectedTimeInQuery, parsePeriodChoice } from '../live/period-choice.ts';
-import { useRouteQuery } from '../route/router.ts';
+import { useQuerySettings, useRouteQuery } from '../route/router.ts';
 import { engineConnectionStore } from '../state/connection.ts';
 import { useStore } from '../state/store.ts';
 import { Button } from '../ui/button.tsx';
@@ -30,21 +30,33 @@ export interface JournalViewProps {
   readonly only?: string | null;
 }
 
+/** The words and the level are kept in the address. */
+function useJournalFilter(lanes: readonly JournalLineSource[], only: string | null) {
+  const [settings, replaceSettings] = useQuerySettings();
+  const [hidden, setHidden] = useState<ReadonlySet<string>>(
+    () => new Set(only === null ? [] : lanes.map((lane) => lane.sourceId).filter((each) => each !== only)),
+  );
+  const text = settings.get('filter') ?? '';
+  const level = Number(settings.get('level')) || 0;
+  const setFilter = (next: JournalLineFilter) => {
+    replaceSettings({ filter: next.text || null, level: next.level === 0 ? null : String(next.level) });
+    setHidden(next.hidden);
+  };
+  return [useMemo(() => ({ text, level, hidden }), [text, level, hidden]), setFilter] as const;
+}
+
 export function JournalView({ of, name, lanes, only = null }: JournalViewProps) {
   const [feed] = useState(() => new JournalFeed(of));
   useEffect(() => feed.start(), [feed]);
   const query = useRouteQuery();
   const reached = useStore(engineConnectionStore, ({ client }) => client !== null);
+  const range = parsePeriodChoice(query);
+  const atUnixMs = range.kind === 'fixed' ? (selectedTimeInQuery(query) ?? range.fromUnixMs) : null;
   useEffect(() => {
-    const range = parsePeriodChoice(query);
-    if (reached && range.kind === 'fixed') void feed.goTo(selectedTimeInQuery(query) ?? range.fromUnixMs);
-  }, [feed, query, reached]);
+    if (reached && atUnixMs !== null) void feed.goTo(atUnixMs);
+  }, [feed, atUnixMs, reached]);
   const journal = useStore(feed.store);
-  const [filter, setFilter] = useState<JournalLineFilter>(() => ({
-    text: '',
-    level: 0,
-    hidden: new Set(only === null ? [] : lanes.map((lane) => lane.sourceId).filter((each) => each !== only)),
-  }));
+  const [filter, setFilter] = useJournalFilter(lanes, only);
   const [selected, setSelected] = useState<string | null>(null);
   const { held } = journal;
   const all = held?.lines ?? journal.lines;

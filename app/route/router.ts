@@ -81,3 +81,12 @@ export function useQuerySettings(): [URLSearchParams, (changes: Settings) => voi
   };
   return [new URLSearchParams(useRouteQuery()), replace];
 }
+
+/** The props of a text field whose text is the setting `name`. */
+export function useQueryField(name: string) {
+  const [settings, replaceSettings] = useQuerySettings();
+  return {
+    value: settings.get(name) ?? '',
+    onChange: ({ target }: { target: { value: string } }) => replaceSettings({ [name]: target.value || null }),
+  };
+}

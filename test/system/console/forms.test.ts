@@ -153,6 +153,25 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     expect(await client.audit.list({ limit: 1 })).toEqual(before);
   });
 
+  it('keeps the filters of the roles and of the logs over a reload', async () => {
+    for (const role of 'abcdefgh')
+      await runChange(client, { kind: 'usersChange', clusterId, change: { kind: 'roleAdd', role, permissions: [] } });
+    await open(`cluster/${clusterId}/access`);
+    await here.page.reload();
+    await here
+      .at('roles')
+      .getByLabel(/^Filter/)
+      .fill('none');
+    await here.page.reload();
+    await here.shown(here.at('roles'), /No role matches/);
+    await open(`cluster/${clusterId}/journal`);
+    await here.at('journal-filter').pressSequentially('no such');
+    await field('Level').getByText('Errors').click();
+    await here.page.reload();
+    expect(await here.at('journal-filter').inputValue()).toBe('no such');
+    expect(await field('Level').getByRole('button', { pressed: true }).innerText()).toBe('Errors');
+  });
+
   it('deletes a key whose typed name is followed by a space and Enter', async () => {
     await client.keys.put({ clusterId, key: 'old', value: btoa('1'), seenRevision: 0, why: null });
     await open(`cluster/${clusterId}/data/old`);

@@ -1,6 +1,6 @@
 /** The users with their roles, and the roles with their permissions. */
 import { EllipsisVertical, X } from 'lucide-react';
-import { type ReactNode, useState } from 'react';
+import type { ReactNode } from 'react';
 import { pluralizeWithCommas } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import { type AccessState, ROOT_USER_AND_ROLE_NAME } from '../../../../electron/contract/keys/users.ts';
 import {
@@ -9,6 +9,7 @@ import {
   accessRightLabels,
   describeKeyScope,
 } from '../../../../electron/contract/keys/user-words.ts';
+import { useQueryField } from '../../../route/router.ts';
 import { isAllowed } from '../../../state/person.ts';
 import { Button } from '../../../ui/button.tsx';
 import { Card } from '../../../ui/card.tsx';
@@ -128,7 +129,7 @@ function NamedList<Row extends { name: string }>(props: {
   children: (row: Row) => ReactNode;
 }) {
   const { noun, all, adding } = props;
-  const [typed, setTyped] = useState('');
+  const { value: typed, onChange } = useQueryField(`${noun}s`);
   const hasFilter = all.length >= FILTER_FROM;
   const rows = hasFilter ? all.filter(({ name }) => name.toLowerCase().includes(typed.toLowerCase())) : all;
   const add = (
@@ -144,7 +145,7 @@ function NamedList<Row extends { name: string }>(props: {
           className="mb-2"
           label={`Filter ${pluralizeWithCommas(all.length, noun)}`}
           value={typed}
-          onChange={(event) => setTyped(event.target.value)}
+          onChange={onChange}
         />
       )}
       {all.length > 0 && (

@@ -44,6 +44,7 @@ export function KeysView({ onShown, ...source }: KeyReadSource & { onShown: (sho
   const [{ prefix, selected: chosen }, setSelection] = useKeySelection(clusterId);
   const [delimiter, setDelimiter] = useState<string | null>(keyDelimiters[0]);
   const [revision, setRevision] = useState<number | null>(null);
+  // The search stays out of the address and the browser's history, because its text may be part of a value.
   const [typedSearch, setSearch] = useState(emptyKeySearch);
   // The palette leads here with "?deleted".
   const isLinked = useRouteQuery() === 'deleted';

@@ -3,7 +3,7 @@ import { Undo2 } from 'lucide-react';
 import { useState } from 'react';
 import type { KeyChangeFilter } from '../../../../../cluster-node/shared/contract/clients/key-changes.ts';
 import { throughLastSecond } from '../../../../../electron/contract/keys/change-list.ts';
-import { useQuerySettings, goToQuery } from '../../../../route/router.ts';
+import { useQueryField, goToQuery } from '../../../../route/router.ts';
 import { Button } from '../../../../ui/button.tsx';
 import { CheckboxField } from '../../../../ui/check-field.tsx';
 import { TextField } from '../../../../ui/field.tsx';
@@ -19,8 +19,8 @@ export function KeyChangesToolbar({
   mayUndo: boolean;
   onUndo: () => void;
 }) {
-  const [prefix, by] = [useTyped('prefix'), useTyped('by')];
-  const match = useTyped('match');
+  const [prefix, by] = [useQueryField('prefix'), useQueryField('by')];
+  const match = useQueryField('match');
   return (
     <div className="flex flex-wrap items-start gap-x-3 gap-y-2">
       <div className="flex grow basis-160 items-start gap-3">
@@ -66,15 +66,6 @@ export function KeyChangesToolbar({
       </div>
     </div>
   );
-}
-
-/** A field whose text is stored in the URL. */
-function useTyped(name: string) {
-  const [settings, replaceSettings] = useQuerySettings();
-  return {
-    value: settings.get(name) ?? '',
-    onChange: ({ target }: { target: { value: string } }) => replaceSettings({ [name]: target.value || null }),
-  };
 }
 
 /** The field is parsed on Enter, or when it loses the focus. */

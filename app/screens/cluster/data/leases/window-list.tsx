@@ -2,7 +2,7 @@
 import { keepPreviousData, type QueryKey, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useCallback, useEffect, useEffectEvent, useState } from 'react';
 import { type LeasePageRequest, MAX_LEASE_ROWS } from '../../../../../electron/contract/keys/leases.ts';
-import { urlWithQuery, useQuerySettings, useRouteQuery } from '../../../../route/router.ts';
+import { urlWithQuery, useQueryField, useRouteQuery } from '../../../../route/router.ts';
 import { debouncedQuery } from '../../../../state/calls.ts';
 import { BusyIndicator } from '../../../../ui/busy.tsx';
 import { FilterField } from '../../../../ui/filter-field.tsx';
@@ -38,8 +38,7 @@ export function PagedList<Row>(props: {
   onSelect: (id: string) => void;
 }) {
   const { source, words, idOf } = props;
-  const [settings, replaceSettings] = useQuerySettings();
-  const typed = settings.get('filter') ?? '';
+  const { value: typed, onChange } = useQueryField('filter');
   const [offset, setOffset] = useState(0);
   /** A row that the keyboard went to before it was read. */
   const [wanted, setWanted] = useState<number | null>(null);
@@ -77,12 +76,7 @@ export function PagedList<Row>(props: {
   return (
     <>
       <div className="border-b border-line p-2">
-        <FilterField
-          label={words.filter}
-          aria-invalid={problem !== null}
-          value={typed}
-          onChange={(event) => replaceSettings({ filter: event.target.value || null })}
-        />
+        <FilterField label={words.filter} aria-invalid={problem !== null} value={typed} onChange={onChange} />
         {problem !== null && <p className="mt-1 text-xs text-bad">{problem}</p>}
       </div>
       <ReadSourceNotices {...source} error={query.error} onAgain={() => void query.refetch()} />
