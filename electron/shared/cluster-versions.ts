@@ -13,7 +13,7 @@ export function clusterVersionsOf({ nodes, needsUpgrade }: VersionFacts): string
   return [...reported].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
 }
 
-/** Such as "0.8.0 and 0.9.0". A node that does not report may run another version. null: unknown. */
+/** Joins the versions with "and". A node that does not report may run another version. null: unknown. */
 export function describeClusterVersions(cluster: VersionFacts): string | null {
   const versions = clusterVersionsOf(cluster)?.join(' and ') ?? null;
   const unknown = cluster.needsUpgrade ? 0 : cluster.nodes.filter(({ sample }) => sample === null).length;

@@ -130,7 +130,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('after a standby is promoted', { timeout: 
     expect(await Promise.all(used.map((token) => readWith(node, token)))).toEqual([200, 200, 401, 401]);
   });
 
-  it("it awaits the source etcd's read-only clients too, and the preview has named users with passwords", async () => {
+  it("a source etcd's read-only clients are awaited too, and the preview names its users with passwords", async () => {
     const { members, etcdctl } = await startSecureEtcd(site, '3.5');
     await using stack = new AsyncDisposableStack();
     for (const member of members) stack.defer(() => member.stop());
