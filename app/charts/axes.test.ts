@@ -21,7 +21,7 @@ it.each<[(number | null)[], ValueAxisOptions, number[]]>([
   expect(valueAxisProps({ ...rangeFor(values, rules), format: String }).ticks).toEqual(ticks);
 });
 
-it('the value axis clips and labels a single spike, but fits a lasting rise and a rare error', () => {
+it("a chart's value axis clips and labels a single spike, but is scaled to fit a lasting rise and a rare error", () => {
   expect(rangeFor([...times(99, 4), 800])).toEqual({ bottom: 0, top: 4, spike: { t: 99, value: 800 } });
   expect(rangeFor([...times(90, 4), ...times(10, 800)])).toMatchObject({ top: 800, spike: null });
   expect(rangeFor([...times(99, 0), 800])).toMatchObject({ top: 800, spike: null });

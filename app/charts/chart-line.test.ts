@@ -27,6 +27,6 @@ it.each([
   ['7...', '7'],
   ['7.........8', 'unknown'],
   ['7.........', 'unknown'],
-])('the value shown at the third second of the samples %s (a dot is a gap) is %s', (values, text) => {
+])('a chart of the samples %s (a dot is a gap) shows, at the third one, %s', (values, text) => {
   expect(formatNearestValue(line, { ...recorded({ [line.series]: values }), at: 2000 }, String)).toBe(text);
 });

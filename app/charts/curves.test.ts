@@ -7,7 +7,7 @@ const line = { series: 'a', name: 'a', colour: 'red', group: null, idleWhile: 'a
 const range = { bottom: 0, top: 5 };
 const points = (a: string, alive = '') => curvePointsOf(recorded({ a, alive }), line, range);
 
-it('a curve connects samples across short gaps, and clamps values to the axis', () => {
+it("a chart's curve connects samples across short gaps, and clamps values to the axis", () => {
   expect(points('0....4....9')).toEqual([
     { x: 0, y: 100 },
     { x: 500, y: 20 },
@@ -15,12 +15,12 @@ it('a curve connects samples across short gaps, and clamps values to the axis', 
   ]);
 });
 
-it('a curve breaks at a long gap in its samples, and has a separate path to bridge it', () => {
+it("a chart's curve breaks at a long gap in its samples, and a separate SVG path bridges the gap", () => {
   const broken = points('0.........5');
   expect([isolatedPointsPath(broken), gapBridgePath(broken)]).toEqual(['M0,100h0M1000,0h0', 'M0,100L1000,0']);
 });
 
-it('a curve breaks where a node was running but had no requests', () => {
+it("a chart's curve breaks where a node was running but had no requests to measure", () => {
   expect(points('01.45', '11111').map(({ y }) => y)).toEqual([100, 80, null, 20, 0]);
 });
 
@@ -34,7 +34,7 @@ it('a chart keeps only the peak values of a long period, and all values of a sho
   expect([valuesAt(5000), valuesAt(1000)]).toEqual(['555555', '155115']);
 });
 
-it("the legend shows the last sample's value if it is recent, and unknown if it is old", () => {
+it("a chart's legend shows the last sample's value if it is recent, and unknown if it is old", () => {
   const latest = (a: string) => formatNearestValue(line, { ...recorded({ a }), at: null }, String);
   expect([latest('7...'), latest('7.......')]).toEqual(['7', 'unknown']);
 });

@@ -4,7 +4,7 @@ import { ChartSubjectContext, ChartRecordingContext } from './chart-context.ts';
 import { DataGapMarks } from './gap-marks.tsx';
 import { recorded } from './recording-under-test.ts';
 
-it('a gap in a chart is labelled as loading while it is being filled, and otherwise as unknown', () => {
+it('a gap in a chart is labelled "loading" while its samples are being fetched, and otherwise "unknown"', () => {
   const gaps = [0, 5000].map((fromUnixMs) => ({ fromUnixMs, toUnixMs: fromUnixMs + 2000 }));
   const about = {
     subject: '',
@@ -25,7 +25,7 @@ it('a gap in a chart is labelled as loading while it is being filled, and otherw
   expect(html).toMatch(/>unknown<.*>loading…</);
 });
 
-it('a chart marks no gap as unknown before the cluster existed', () => {
+it('a chart does not label the time before the cluster existed as a gap with unknown values', () => {
   const render = (toUnixMs: number) =>
     renderToStaticMarkup(
       <ChartRecordingContext

@@ -26,7 +26,7 @@ it.each([
   expect(leaderTermsIn(rows, 'c-1').map((one) => `${one.value.leader} ${seconds(one)}`)).toEqual(reigns);
 });
 
-it("a new cluster's time axis starts at its first sample, while an old cluster's keeps the gap", () => {
+it('a chart of a new cluster starts at its first sample, while a chart of an older cluster shows the time before it as a gap', () => {
   const recording = recorded({ a: '........111' });
   expect([2000, -86_400_000].map((createdAt) => seconds(trimBeforeCreation(recording, createdAt, 'a')))).toEqual([
     '8-10',

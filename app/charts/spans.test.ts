@@ -17,7 +17,7 @@ const others = [
   span('Replace node-3 of demo by a new node on its own host host-3', 82),
 ];
 
-it('the timeline labels a fault and a simultaneous incident in separate rows', () => {
+it('the timeline of a chart labels an injected fault and a simultaneous incident in separate rows', () => {
   const placed = layoutTimelineSpans([span('Fault: slow disk', 50), span('Commits were slow', 50, 1)], axis, 1000);
   expect(placed.map(({ row, nameAt }) => [row, nameAt !== null])).toEqual([
     [0, true],
@@ -25,7 +25,7 @@ it('the timeline labels a fault and a simultaneous incident in separate rows', (
   ]);
 });
 
-it('the timeline labels an incident at any position, inside the axis and clear of other spans', () => {
+it("the timeline of a chart keeps an incident's label inside the axis and clear of other marked periods, wherever the incident is", () => {
   for (let at = 0; at <= 100; at++) {
     const incident = span('demo had no quorum', at, 2);
     const placed = layoutTimelineSpans([...others, incident], axis, 1000);

@@ -15,7 +15,7 @@ it('the time axis has a few ticks at round times, and shows seconds only if need
   timeZonePreference.choose('local');
 });
 
-it('a span that begins before the time axis is clipped to the axis', () => {
+it("a marked period that begins before a chart's time axis is clipped to the axis", () => {
   const axis = { fromUnixMs: 1000, toUnixMs: 2000 };
   expect(positionOnAxis({ fromUnixMs: 500, toUnixMs: 1250 }, axis)).toEqual({ left: '0%', width: '25%' });
 });

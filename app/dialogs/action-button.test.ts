@@ -17,7 +17,7 @@ const of = (words: object, after: boolean | null, changes: Partial<ActionConsequ
   return `${run} (${variant})`;
 };
 
-it('the confirm button is red and says so when an action stops all writes', () => {
+it("a dialog's confirm button is red and warns that writes will stop if the action stops all writes to the cluster", () => {
   expect(of(stop, true)).toBe('Stop node-2 (primary)');
   expect(of(stop, false)).toBe('Stop node-2 and all writes (dangerSolid)');
   expect(of(stop, null)).toBe('Stop node-2 and possibly all writes (dangerSolid)');
@@ -28,7 +28,7 @@ it('the confirm button is red and says so when an action stops all writes', () =
   expect(of({ run: 'Destroy', tone: 'danger' }, false)).toBe('Destroy (dangerSolid)');
 });
 
-it('the confirm button does not mention writes if they have already stopped', () => {
+it("a dialog's confirm button does not warn that writes will stop if the cluster already accepts none", () => {
   const before = { writable: false } as ActionConsequence['before'];
   expect(of(stop, false, { before })).toBe('Stop node-2 (primary)');
   expect(of(stop, false, { isClosed: true })).toBe('Stop node-2 (primary)');

@@ -10,7 +10,7 @@ it.for([
   { isClosed: false, fails: true, called: ['error', 'settled'], shown: [] },
   { isClosed: true, fails: false, called: ['settled'], shown: [] },
   { isClosed: true, fails: true, called: ['settled'], shown: [{ ...change, error }] },
-])('the tray gets only late failures (closed $isClosed, fails $fails)', async ({ isClosed, fails, called, shown }) => {
+])('a closed dialog reports failure (closed $isClosed, fails $fails)', async ({ isClosed, fails, called, shown }) => {
   onTestFinished(() => backgroundFailures.get().forEach(({ id }) => dismissBackgroundFailure(id)));
   const calls: string[] = [];
   let isOpen = true;

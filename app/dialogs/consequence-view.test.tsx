@@ -4,7 +4,7 @@ import type { ActionConsequence } from '../../electron/contract/changes/actions.
 import type { ClusterView } from '../../electron/contract/model/model.ts';
 import { ActionConsequenceView } from './consequence-view.tsx';
 
-it("a refused action's preview says where in the console to find the remedy", () => {
+it('the preview of a refused action says on which page of the console the obstacle can be removed', () => {
   const availability = { working: 2, voters: 3, tolerates: 0, writable: true } as ActionConsequence['before'];
   const consequence: Partial<ActionConsequence> = {
     refusals: ['node-2 does not run.'],
@@ -21,7 +21,7 @@ it("a refused action's preview says where in the console to find the remedy", ()
   expect(html).toContain('Nodes › Status');
 });
 
-it('names the cluster before the duration if an action stops writes for a while', () => {
+it('the preview of an action that stops writes for a while names the cluster first, and then the duration', () => {
   const [before, after] = [true, false].map((writable) => ({ working: 1, voters: 1, tolerates: 0, writable }));
   const consequence = { refusals: [], warnings: [], runsOnHosts: [], before, after, expectedUnavailabilityMs: 1800 };
   const html = renderToStaticMarkup(

@@ -14,15 +14,15 @@ function failedWith(outcome: string): string {
   return renderToStaticMarkup(<OperationProgress operation={{ ...operation, steps: [] }} />);
 }
 
-it('a failed operation does not repeat its failure message as the outcome', () => {
+it('the progress view of a failed operation shows the failure message once, and does not repeat it as the outcome', () => {
   expect(failedWith(message).split(message)).toHaveLength(2);
 });
 
-it('a failed operation shows its outcome if that differs from the failure message', () => {
+it('the progress view of a failed operation also shows the outcome text if that differs from the failure message', () => {
   expect(failedWith('One host was changed.')).toContain('One host was changed.');
 });
 
-it("a failed operation keeps the line breaks of a node's log, in the failure and in its step", () => {
+it('the progress view of a failed operation keeps the line breaks of a quoted node log, in the failure message and in the failed step', () => {
   const lines = 'did not start\nthe port is in use';
   const failure = { message: lines, nextStep: 'Try again.', exitCode: null, stderr: null } as Failure;
   const step = { host: 'db1', step: 'Start', state: 'failed', detail: lines, failure } as Operation['steps'][number];

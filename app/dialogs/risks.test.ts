@@ -15,7 +15,7 @@ function accepting(risks: Risk[]): Answers {
 const mayRun = (risks: Risk[], answers: Answers) => areAnswered(questionsAbout(risks), answers);
 
 it.each(riskKinds.filter((kind) => kind !== 'interruption'))(
-  'a risk of the kind %s blocks the button until it is accepted, whatever else is accepted',
+  "a risk of the kind %s disables a dialog's confirm button until that very risk is accepted",
   (kind) => {
     const all = riskKinds.map((one) => riskOf(one));
     const others = all.filter((one) => one.kind !== kind);
@@ -27,14 +27,14 @@ it.each(riskKinds.filter((kind) => kind !== 'interruption'))(
   },
 );
 
-it('the risk of an interruption needs no checkbox, but turns the button red and changes its label', () => {
+it('an action that briefly stops writes needs no checkbox in its dialog, but turns the confirm button red and changes its label', () => {
   const risks = [riskOf('interruption')];
   expect(mayRun(risks, nothing)).toBe(true);
   expect(acceptedRisks(risks, nothing)).toEqual(risks);
   expect(buttonFor(risks, 'Restart')).toEqual({ verb: 'Restart and stop writes', variant: 'dangerSolid' });
 });
 
-it('a possible loss does not block the button, and is accepted only by its own checkbox', () => {
+it("a data loss that is only possible does not disable a dialog's confirm button, and is accepted only by its own checkbox", () => {
   const risks = [riskOf('loss'), possibleLoss];
   expect(mayRun(risks, accepting([riskOf('loss')]))).toBe(true);
   expect(acceptedRisks(risks, accepting([riskOf('loss')]))).toEqual([riskOf('loss')]);
@@ -42,18 +42,18 @@ it('a possible loss does not block the button, and is accepted only by its own c
   expect(buttonFor([possibleLoss], 'Recover')).toEqual({ verb: 'Recover' });
 });
 
-it('several deletions block the button until every name is typed', () => {
+it('a dialog that deletes several things disables its confirm button until the name of each is typed', () => {
   const risks = [riskOf('deletion', 'node-1'), riskOf('deletion', 'node-2')];
   expect(mayRun(risks, { ...nothing, confirmName: 'node-1' })).toBe(false);
   expect(mayRun(risks, { ...nothing, confirmName: 'node-1, node-2' })).toBe(true);
 });
 
-it('a ticked checkbox no longer counts when a new preview changes the text of its risk', () => {
+it('a checkbox that accepts a risk no longer counts as ticked when a refreshed preview of the action describes the risk differently', () => {
   const outage = riskOf('outage');
   expect(mayRun([{ ...outage, text: 'Writes stop for good.' }], accepting([outage]))).toBe(false);
 });
 
-it('a warning that a checkbox repeats is hidden, unless the change is refused', () => {
+it('a confirmation dialog hides a warning whose text is also on a checkbox for accepting the risk, unless the action is refused', () => {
   const risks = [riskOf('outage'), riskOf('interruption')];
   const preview = { title: '', runs: [], refusals: [], warnings: risks.map(({ text }) => text), risks };
   expect(withoutAskedWarnings(preview).warnings).toEqual(['interruption of orders.']);

@@ -14,7 +14,7 @@ const cluster = {
   ],
 } as unknown as ClusterView;
 
-it('undoing a node stop starts the node, unless it already runs or the stop failed', () => {
+it('undoing the stop of a node starts the node, unless it already runs or the stop failed', () => {
   expect(undoActionFor(operation({ kind: 'nodeStop' }), cluster)?.action).toEqual({
     kind: 'nodeStart',
     clusterId: 'c-1',
@@ -25,7 +25,7 @@ it('undoing a node stop starts the node, unless it already runs or the stop fail
   expect(undoActionFor(operation({ kind: 'nodeStop' }), running)).toBeNull();
 });
 
-it('undoing a fault injection heals that fault, not an older one', () => {
+it('undoing a fault injection removes that fault, not an older one', () => {
   expect(undoActionFor(operation({ kind: 'faultInject' }), cluster)?.action).toMatchObject({
     kind: 'heal',
     faultId: 'f-new',

@@ -33,7 +33,7 @@ async function openFeed(page: (request: JournalPageRequest) => Promise<JournalBa
   return feed;
 }
 
-it('the log feed loads later lines without a gap, and reaches the end only if every source answers', async () => {
+it('the log viewer loads later lines without a gap, and counts as having reached the newest line only if every log source answers', async () => {
   let problem: string | null = null;
   const feed = await openFeed(async ({ from, take }) => {
     const at = Number(from.positions['n-1'] ?? from.atUnixMs);
@@ -53,7 +53,7 @@ it('the log feed loads later lines without a gap, and reaches the end only if ev
   expect(shown()).toEqual([2899, 4999, false]);
 });
 
-it('the log feed drops a late page after a newer request or a return to the live end', async () => {
+it('the log viewer discards a page of lines that arrives after the user has jumped to another time or back to the live tail', async () => {
   const answers: (() => void)[] = [];
   const feed = await openFeed(
     ({ from, take }) =>

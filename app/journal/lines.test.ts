@@ -31,7 +31,7 @@ it('the log view inserts late lines in time order, and limits the number of line
   expect(times(appendJournalLines(many, [line('a', MAX_JOURNAL_LINES)])).at(0)).toBe(1);
 });
 
-it("the log view shows the number of skipped lines once, before the source's next line", () => {
+it("the log viewer shows how many lines of a log source were skipped once, before that source's next line", () => {
   const { leftOut: _none, ...entry } = line('a', 1);
   const source = { answeredAtUnixMs: 1, problem: null, note: null, clockOffsetMs: 0 };
   const batch: JournalBatch = {
@@ -44,7 +44,7 @@ it("the log view shows the number of skipped lines once, before the source's nex
   expect(journalLinesOfBatch(batch).map(({ leftOut }) => leftOut)).toEqual([7, 0, 0, 0]);
 });
 
-it("the log view's cursors have the first and the last position of each source", () => {
+it("the log viewer's paging cursors hold the first and the last loaded position of each log source", () => {
   const lines = [line('a', 1), line('b', 2), line('a', 3)];
   expect(firstLineCursor(lines)).toEqual({ atUnixMs: 1, positions: { a: '1', b: '2' } });
   expect(lastLineCursor(lines)).toEqual({ atUnixMs: 3, positions: { a: '3', b: '2' } });

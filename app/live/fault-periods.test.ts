@@ -17,12 +17,12 @@ const fault = (state: FaultView['state'], endedAtUnixMs: number | null = null): 
 });
 const recorded = { kind: 'partition' as const, nodeIds: [], title: 'a | b', fromUnixMs: 1000, toUnixMs: null };
 
-it("a fault's period stays open while it may be active, and a fault that was not injected has none", () => {
+it("on charts, an injected fault's period has no end while the fault may be active, and a fault that was never injected has no period", () => {
   expect(mergeFaultPeriods([fault('unknown')], [])).toMatchObject([{ fromUnixMs: 1000, toUnixMs: null }]);
   expect(mergeFaultPeriods([fault('notInjected', 1000)], [])).toEqual([]);
 });
 
-it('a fault that is both live and recorded has one period, with the end time from the live data', () => {
+it('an injected fault that is in both the live data and the stored history gets one period on charts, with the end time from the live data', () => {
   const periods = mergeFaultPeriods(
     [fault('healed', 9000)],
     [

@@ -18,13 +18,13 @@ it("an outage's start time counts as known only if the console saw the cluster w
   expect(updateOutages(new Map(), snapshot('bad', 500)).get('c-1')).toEqual({ sinceUnixMs: 500, isStartKnown: false });
 });
 
-it('an outage takes its start time from its incident, if there is one', () => {
+it("the console takes an outage's start time from the incident recorded for it, if there is one", () => {
   const found = { sinceUnixMs: 500, isStartKnown: false };
   expect(withIncidentStart(found, undefined)).toEqual(found);
   expect(withIncidentStart(found, 200)).toEqual({ sinceUnixMs: 200, isStartKnown: true });
 });
 
-it('nodes that do not report count as an outage, except right after the engine has started', () => {
+it('the console treats nodes that send no status as an outage, except right after its backend has started', () => {
   expect(updateOutages(new Map(), snapshot('unknown', 100, [])).get('c-1')).toBeNull();
   const unreachable = snapshot('unknown', 100);
   expect(updateOutages(new Map(), unreachable).get('c-1')).not.toBeNull();

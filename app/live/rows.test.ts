@@ -18,7 +18,7 @@ const batchOf = (reset: boolean, atUnixMs: number[], column: (number | null)[], 
 });
 
 describe('adding a batch of samples to a live chart', () => {
-  it('replaces on reset and appends otherwise', () => {
+  it("replaces the chart's rows if the batch is marked as a reset, and appends to them otherwise", () => {
     const first = applySeriesBatch(
       columnsToSampleRows({ atUnixMs: [1], series: {} }),
       batchOf(true, [1000, 2000], [1, 2]),
@@ -33,7 +33,7 @@ describe('adding a batch of samples to a live chart', () => {
     expect(first).toHaveLength(2);
   });
 
-  it('drops rows outside the window', () => {
+  it("drops rows that are older than the chart's time window", () => {
     const rows = applySeriesBatch([], batchOf(true, [0, 1000, 400_000], [1, 2, 3]), WINDOW_MS);
     expect(rows.map((row) => row.t)).toEqual([400_000]);
   });
@@ -46,7 +46,7 @@ describe('adding a batch of samples to a live chart', () => {
     expect(rows.at(-1)?.t).toBe(4_999_000);
   });
 
-  it('merges rows: highest latency, latest count, known values over unknown ones', () => {
+  it('merges several samples into one row with the highest latency, the latest count, and known values over unknown ones', () => {
     const key = 'n-1/decidedUpTo';
     const rows = applySeriesBatch(
       [],

@@ -32,7 +32,7 @@ afterEach(() => {
   goToRoute.mockClear();
 });
 
-it('the console opens the trial cluster once it is ready, even if its setup failed and was resumed', () => {
+it('the console opens the demo cluster that the user asked for once it is ready, even if its setup failed and was resumed', () => {
   isTrialClusterAwaited.set(true);
   show('provisioning', 'running');
   show('incomplete', 'failed');
@@ -44,7 +44,7 @@ it('the console opens the trial cluster once it is ready, even if its setup fail
   expect(goToRoute.mock.calls).toEqual([[{ screen: 'cluster', clusterId: 'c-1', tab: 'overview' }]]);
 });
 
-it('the console puts no trial load on a cluster that was not requested as a trial', () => {
+it('the console generates no demo traffic on a cluster that the user did not request as a demo', () => {
   show('provisioned', 'succeeded');
   isTrialClusterAwaited.set(true);
   show('provisioned', 'succeeded', 'operator');

@@ -4,7 +4,7 @@ import { countFailuresAfter } from './results.ts';
 
 const operation = (endedAtUnixMs: number | null, state: Operation['state']) => ({ endedAtUnixMs, state }) as Operation;
 
-it('the failure count includes failed and unknown operations since the user last looked', () => {
+it("the console's count of unseen failures includes operations that failed or have an unknown outcome since the user last looked", () => {
   const since = [
     operation(null, 'running'),
     operation(9, 'succeeded'),

@@ -42,7 +42,7 @@ it.each([
   expect(buttonsIn(buttons)).toEqual(shown);
 });
 
-it('a remedy that needs a higher role is shown as advice that names the role, not as a button', async () => {
+it("a suggested fix that needs a higher role than the user's is shown as advice that names the role, not as a button", async () => {
   await signIn('operator');
   const kinds = ['startNode', 'replaceNode'] as const;
   const remedies = kinds.map((kind) => ({ kind, node: 'node-1', cluster: 'orders' }));
@@ -52,14 +52,14 @@ it('a remedy that needs a higher role is shown as advice that names the role, no
   expect(markupOf(remedyHints(remedies))).toContain('replace a node (with the admin role)');
 });
 
-it("whether an operator is offered a change depends on the change's input", async () => {
+it('the operator role is offered an action depending on its input: it may silence an alert but not add one, and reboot but not with a custom command', async () => {
   await signIn('operator');
   expect((['silence', 'add'] as const).map((kind) => isAllowed(needOfAlertChange(kind)))).toEqual([true, false]);
   const reboot = { kind: 'hostReboot' as const, hostIds: ['h-1'], forMs: 60_000 };
   expect([isAllowed(reboot), isAllowed({ ...reboot, command: 'true' })]).toEqual([true, false]);
 });
 
-it("an operator's preview hides an optional risk that needs an admin, but shows a certain risk", async () => {
+it('the preview of an action hides from the operator role an optional risk that only an admin may accept, but shows an unavoidable risk', async () => {
   const certain = { kind: 'outage', subject: 'orders', text: '' } as const;
   const preview = { risks: [certain, { ...certain, kind: 'loss', isPossible: true }] } as ChangePreview;
   expect(withoutForbiddenOptions(preview)).toEqual(preview);
@@ -91,7 +91,7 @@ it.each([
   expect(titles).toContain('Charts of orders');
 });
 
-it('a viewer does not see the tabs with keys, logs and access control', async () => {
+it('a user with the viewer role does not see the tabs with keys, logs and access control', async () => {
   await signIn('viewer');
   expect(clusterTabs.filter((tab) => !allowedClusterTabs().includes(tab))).toEqual([
     'log',
@@ -101,7 +101,7 @@ it('a viewer does not see the tabs with keys, logs and access control', async ()
   ]);
 });
 
-it('the console shows who is signed in, except to the owner and in the desktop application', async () => {
+it('the console shows who is signed in, except to the owner of the installation and in the desktop application', async () => {
   expect(markupOf(<SignedIn />)).toBe('');
   await setPerson({ name: 'ops@laptop', role: 'admin', isOwner: true });
   expect(markupOf(<SignedIn />)).toBe('');

@@ -32,14 +32,14 @@ afterEach(() => {
   vi.unstubAllGlobals();
 });
 
-it('a call in flight fails with a clear message when the connection to the engine is lost', async () => {
+it("a UI request in flight fails with a clear message when the connection to the console's backend is lost", async () => {
   const failed = engineCalls.drills.delete.call({ name: 'mine' }).catch((error: unknown) => error);
   await vi.advanceTimersByTimeAsync(100);
   await happens('close');
   expect(String(await failed)).toMatch(/lost the connection to its engine during this request/);
 });
 
-it('only the failed queries are retried when the engine reconnects', async () => {
+it("the UI retries only its failed queries when it reconnects to the console's backend", async () => {
   const failing = vi.fn<() => Promise<number>>().mockRejectedValue(new Error('no connection'));
   const answered = vi.fn<() => Promise<number>>().mockResolvedValue(1);
   await happens('close');

@@ -24,7 +24,7 @@ afterEach(() => {
   vi.unstubAllGlobals();
 });
 
-it('the engine connection is marked silent after 3 s without a heartbeat, and online at the next', () => {
+it('the UI marks its backend connection as silent after 3 s without a heartbeat, and as online at the next heartbeat', () => {
   keepEngineConnected();
   StandInSocket.last.dispatchEvent(new Event('open'));
   for (let second = 0; second < 5; second += 1) {
@@ -43,7 +43,7 @@ it('the engine connection is marked silent after 3 s without a heartbeat, and on
   expect(engineConnectionStore.get().state).toBe('lost');
 });
 
-it('an engine socket that receives nothing for two minutes is replaced, although it is still open', () => {
+it('the UI replaces a socket to its backend that receives nothing for two minutes, although the socket is still open', () => {
   keepEngineConnected();
   const first = StandInSocket.last;
   first.dispatchEvent(new Event('open'));

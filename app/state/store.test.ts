@@ -4,7 +4,7 @@ import { createStore } from './store.ts';
 /** There are no animation frames in Node, so timers replace them. */
 const frame = () => new Promise((resolve) => setTimeout(resolve, 0));
 
-it('a store notifies once for several changes in one frame, with the last value', async () => {
+it('a UI state store notifies its subscribers once for several updates in one animation frame, with the last value', async () => {
   const store = createStore(0);
   const heard: number[] = [];
   store.subscribe(() => heard.push(store.get()));
@@ -39,7 +39,7 @@ function showPage() {
 
 afterEach(() => vi.unstubAllGlobals());
 
-it("store notifications continue in the next frame when a frame's time budget is used up", async () => {
+it("UI state stores notify their remaining subscribers in the next animation frame when a frame's time budget is used up", async () => {
   const { draw } = showPage();
   const [slow, next, last] = [createStore(0), createStore(0), createStore(0)];
   const heard: string[] = [];
@@ -57,7 +57,7 @@ it("store notifications continue in the next frame when a frame's time budget is
   expect(heard).toEqual(['slow', 'next', 'last']);
 });
 
-it('a store still notifies if the page is hidden while it waits for an animation frame', async () => {
+it('a UI state store still notifies its subscribers if the page is hidden while it waits for an animation frame', async () => {
   const { hide } = showPage();
   const store = createStore(0);
   const heard: number[] = [];

@@ -12,7 +12,7 @@ import {
   formatSignedDuration,
 } from './format.ts';
 
-describe('formatting', () => {
+describe("the console's formatting of numbers and times", () => {
   it.each([
     [formatCount(8_204_117), '8,204,117'],
     [formatCompactCount(640), '640'],
@@ -42,7 +42,7 @@ describe('formatting', () => {
     expect(formatCountdown(3_725_000)).toBe('1:02:05');
   });
 
-  it('shows times in the selected zone', () => {
+  it('shows times in the selected time zone', () => {
     const at = Date.UTC(2026, 0, 2, 23, 5, 6, 78);
     const local = new Date(at);
     const here = [local.getHours(), local.getMinutes(), local.getSeconds()].map((part) =>

@@ -12,7 +12,7 @@ const emptyTransaction = (origin: number, { generationKey, ballot }: Barrier, se
     { kind: 'txn', request: TxnRequest.create() },
   );
 
-test('a barrier is encoded as a format 1 command with an origin that no member has', () => {
+test("a new leader's barrier entry, which voids older leaders' leftover entries, is encoded as a command of the oldest format from no real member", () => {
   const barrier = { generationKey: generationKeyOf('c-k3v9x0qa/2/1766745000000'), ballot: 2 ** 40 + 1026 };
   expect(Buffer.from(encodeBarrier(barrier))).toEqual(Buffer.from(emptyTransaction(0, barrier)));
   expect(decodeBarrier(encodeBarrier(barrier))).toEqual(barrier);
@@ -21,7 +21,7 @@ test('a barrier is encoded as a format 1 command with an origin that no member h
   expect(decodeBarrier(encodeBarrier({ ...barrier, ballot: 2 ** 48 }))?.ballot).toBe(2 ** 48 - 1);
 });
 
-test('the machine skips barriers, and its snapshots keep the highest one of the latest generation', async () => {
+test('the state machine does not execute the barrier entries of new leaders, and its snapshots keep the highest one since the last cluster recovery', async () => {
   const machine = new KeyValueMachine();
   const apply = (value: Uint8Array) => machine.apply(machine.appliedUpTo + 1, value);
   const bytes = () => Buffer.concat(Array.from(machine.snapshot().chunks(), (chunk) => Buffer.from(chunk)));

@@ -26,7 +26,7 @@ test.for<[string, pb.RequestOp, keyof typeof etcdErrors]>([
   ['an unknown sort target', sorted({ sortTarget: 5 }), 'invalidSortOption'],
   ['a compare without a key', op.txn({ compare: [pb.Compare.create(span('a')), pb.Compare.create()] }), 'emptyKey'],
   ['an empty operation', { request: undefined }, 'keyNotFound'],
-])('%s is refused, alone and anywhere in a transaction', ([, malformed, error]) => {
+])('the request check refuses %s, alone and anywhere in a transaction', ([, malformed, error]) => {
   const machine = new KeyValueMachine();
   run(machine, batch([op.put('a')]));
   const ops = [op.put('b'), malformed];
@@ -62,7 +62,7 @@ test('a lease may last nine billion seconds', () => {
   expect([9_000_000_000n, 9_000_000_001n].map(check)).toEqual([null, etcdErrors.leaseTtlTooLarge]);
 });
 
-test('an operation counts as large once it exceeds the default size, operation or depth limit', () => {
+test('a request is classed as large once it exceeds the default limit on bytes, on transaction operations or on nesting depth', () => {
   const put: KvOperation = { kind: 'put', request: pb.PutRequest.create() };
   expect([0, 1].map((more) => isLargeOperation(put, DEFAULT_MAX_REQUEST_BYTES + more))).toEqual([false, true]);
   expect([128, 129].map((count) => isLargeOperation(txn({ success: reads(count) }), 0))).toEqual([false, true]);

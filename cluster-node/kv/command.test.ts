@@ -8,12 +8,12 @@ function command(numbers: { boot?: number; sequence?: number; acknowledgedBelow?
   return { request: { origin: 3, boot, sequence }, acknowledgedBelow, operation };
 }
 
-test('the largest request numbers survive encoding and decoding', () => {
+test('the largest numbers that identify a client request in a log entry survive encoding and decoding', () => {
   const largest = command({ boot: 2 ** 48 - 1, sequence: 2 ** 32, acknowledgedBelow: 255 });
   expect(decodeCommand(encodeCommand(largest, largest.operation))).toMatchObject(largest);
 });
 
-test('encoding refuses a request number that is out of range', () => {
+test('encoding a log entry refuses a request identifier that is out of range', () => {
   for (const wrong of [{ boot: 2 ** 48 }, { sequence: -1 }, { acknowledgedBelow: Number.NaN }])
     expect(() => encodeCommand(command(wrong), command(wrong).operation), JSON.stringify(wrong)).toThrow(RangeError);
 });

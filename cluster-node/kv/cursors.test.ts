@@ -7,7 +7,7 @@ import type { KeyTextRange } from './range-index.ts';
 const names = (members: Iterable<KeyTextRange>) => Array.from(members, ({ from }) => from).sort();
 const member = (at: number): KeyTextRange => ({ from: `k${at}`, end: null });
 
-test.for([1, 2])('watchers at one revision share a cursor, which stops at the next (seed %i)', (seed) => {
+test.for([1, 2])('watchers catching up from one revision share a read cursor (seed %i)', (seed) => {
   const [random, cursors] = [new Random(seed), new WatchCursors<KeyTextRange>()];
   const members = times(10, member);
   const positions = new Map<KeyTextRange, number>();
@@ -35,7 +35,7 @@ test.for([1, 2])('watchers at one revision share a cursor, which stops at the ne
   expect([cursors.pick(), cursors.pick()]).toEqual([undefined, undefined]);
 });
 
-test('the oldest watch cursor is picked every second time, and the others in rotation', () => {
+test('among the history cursors of watchers that are catching up, the oldest is served every second turn, and the others in rotation', () => {
   const cursors = new WatchCursors<KeyTextRange>();
   for (const revision of [30, 10, 20]) cursors.add(member(revision), revision);
   expect(times(8, () => cursors.pick()?.next)).toEqual([10, 30, 10, 20, 10, 30, 10, 20]);
@@ -49,7 +49,7 @@ test.for([10, 20])('merging two watch cursors keeps the one with more watchers, 
   expect(cursors.pick() === behind).toBe(crowded === 10);
 });
 
-test('advancing a cursor that all watchers have left does not disturb a new cursor at its revision', () => {
+test('advancing a watch history cursor that all its watchers have left does not disturb a new cursor at the same revision', () => {
   const [cursors, leaving] = [new WatchCursors<KeyTextRange>(), member(0)];
   cursors.add(leaving, 10);
   const abandoned = cursors.pick() as WatchCursor<KeyTextRange>;

@@ -17,7 +17,7 @@ function write(revisions: readonly string[], valueBytes: number, store = new Mvc
   return store;
 }
 
-test('reading by key finds the changes between two revisions, and gives up beyond either limit', () => {
+test('scanning a key range for watch events finds the changes between two revisions, and gives up beyond its limit on changes or on versions visited', () => {
   const store = write(['a', 'ab', 'b', 'ac', 'a'], 0);
   const found = (limits: object) =>
     changesByKey(store, span('a', 'c'), { ...unlimited, from: 4, upTo: 5, ...limits })?.map(
@@ -27,7 +27,7 @@ test('reading by key finds the changes between two revisions, and gives up beyon
   expect([found({ maxChanges: 1 }), found({ maxVisits: 4 })]).toEqual([undefined, undefined]);
 });
 
-test('an event batch ends with the revision that fills it, and previous values count towards its size', () => {
+test('a batch of watch events ends with the revision that fills it, and previous values count towards its size', () => {
   const store = write([...'abcde'], 0, write([...'abcd', 'efg', 'h'], QUARTER));
   const changes = changesByKey(store, span('a', 'z'), unlimited) ?? [];
   expect([0, 1, 4, 8, 12].map((from) => endOfEventBatch(changes, from, store.versions))).toEqual([4, 7, 8, 12, 13]);
@@ -39,7 +39,7 @@ test.for([
   { watched: 'abcdefghijkl', revisions: 3 },
   { watched: 'z', revisions: 6 },
 ])(
-  'one step reads whole revisions, about one event batch for each of up to eight ranges: $watched',
+  'one step of watch catch-up reads whole revisions, about one batch of events for each of up to eight watched ranges: $watched',
   ({ watched, revisions }) => {
     const store = write(
       times(6, () => 'abcdefghijkl'),

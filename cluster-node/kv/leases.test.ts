@@ -36,7 +36,7 @@ class Subject {
   }
 }
 
-test('an expiry does not end a lease that was renewed after the expiry was computed', () => {
+test('a lease expiry entry does not end a lease that was renewed after the expiry was computed', () => {
   const subject = new Subject();
   subject.put('a', 5n);
   const reckonedFrom = subject.renewedAt;
@@ -47,7 +47,7 @@ test('an expiry does not end a lease that was renewed after the expiry was compu
   expect([subject.keys, subject.machine.leases.size]).toEqual([[], 1]);
 });
 
-test('each lease that ends has a revision of its own', () => {
+test('when several leases end together, the keys of each are deleted in a revision of their own', () => {
   const subject = new Subject();
   subject.put('a', 5n);
   subject.put('b', 6n);
@@ -69,7 +69,7 @@ test('a key is attached to the lease of its last put', () => {
   expect(subject.keys).toEqual(['b']);
 });
 
-test('a lease and each of its keys count towards the quota once, until they are removed', () => {
+test('a lease and each of its keys count towards the storage quota once, until they are removed', () => {
   const leases = new LeaseTable();
   for (const id of [5n, 6n]) leases.grant({ id, ttl: 9, renewedAt: 1 });
   for (const key of ['one', 'three', 'one']) leases.attach(5n, key);
@@ -80,12 +80,12 @@ test('a lease and each of its keys count towards the quota once, until they are 
   expect(() => leases.attach(5n, 'one')).toThrow('lease 5');
 });
 
-test('a truncated list of renewals or expiries is refused', () => {
+test('a log entry with a truncated list of lease renewals or expiries is refused', () => {
   expect(() => decodeLeaseRenewals(Buffer.alloc(12))).toThrow(RangeError);
   expect(() => decodeLeaseExpiries(Buffer.alloc(24))).toThrow(RangeError);
 });
 
-test('an export keeps the leases and the revision from the time when it was opened', () => {
+test('an export of the key-value store keeps the leases and the revision from the time when it was opened', () => {
   const subject = new Subject();
   subject.put('a', 5n);
   const { view, leases } = subject.machine.openContent();

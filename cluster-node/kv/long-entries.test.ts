@@ -45,7 +45,7 @@ describe.for<[string, KvOperation]>([
   ['a revocation', { kind: 'leaseRevoke', request: { ID: LEASE } }],
   ['an expiry', { kind: 'leaseEnd', request: [{ id: LEASE, renewedAt: 1 }] }],
 ])('%s of many keys', ([, operation]) => {
-  test('is invisible between its steps, and has the same result as in a single step', async () => {
+  test('is applied in several steps, is invisible to readers between them, and has the same result as in a single step', async () => {
     const [machine, reference] = [filled(), filled()];
     const before = seenIn(machine);
     let steps = 1;
@@ -68,7 +68,7 @@ describe.for<[string, KvOperation]>([
     expect(machine.leases.keysOf(LEASE)).toEqual([]);
   });
 
-  test('is delivered complete and in key order to a watcher that starts between its steps', () => {
+  test('is delivered complete and in key order to a watcher that starts while it is partly applied', () => {
     const machine = filled();
     const watches = new WatchRegistry({ history: () => machine.history, nowMs: () => 0, later: () => undefined });
     const reported: string[][] = [];
@@ -83,7 +83,7 @@ describe.for<[string, KvOperation]>([
   });
 });
 
-test('a watcher is not up to date until it has the deletions of the first lease of an unfinished expiry', () => {
+test("while an entry that expires several leases is partly applied, a watcher is not up to date until it has the first lease's key deletions", () => {
   const machine = filled();
   const small = { id: 8n, renewedAt: machine.appliedUpTo + 1 };
   machine.apply(...entryOf(machine, { kind: 'leaseGrant', request: { ID: small.id, TTL: 60n } }));
@@ -100,7 +100,7 @@ test('a watcher is not up to date until it has the deletions of the first lease 
   expect([reported, watches.isUpToDate(watcher)]).toEqual([['k-small'], true]);
 });
 
-test('a transaction of many short ranges takes at least one step for each range', () => {
+test('a transaction of many short ranges yields to the event loop at least once for each range', () => {
   const machine = filled();
   const short = pb.RangeRequest.create({ key: Buffer.from('k10'), rangeEnd: Buffer.from('k11') });
   const ranges = Array.from({ length: 20 }, () => ({ $case: 'requestRange', value: short }) as const);
@@ -110,7 +110,7 @@ test('a transaction of many short ranges takes at least one step for each range'
   expect(steps).toBeGreaterThan(2 * ranges.length);
 });
 
-test('no entry begins and no content is exported while an entry is unfinished', () => {
+test('the state machine refuses to begin another log entry or an export while an entry is only partly applied', () => {
   const machine = new KeyValueMachine();
   expect(() => machine.continueEntry()).toThrow('no entry is unfinished');
   const entry = entryOf(machine, txnOf({ $case: 'requestDeleteRange', value: deletion }));

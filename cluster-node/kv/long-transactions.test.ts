@@ -68,18 +68,18 @@ const transactions = Object.entries({
   'reads of single keys': txnOf({ success: times(KEYS, (at) => read({ key: keyOf(at) })) }),
 });
 
-test.for(transactions)('a transaction that writes runs in short steps: %s', ([, request]) => {
+test.for(transactions)('a transaction that writes yields to the event loop often: %s', ([, request]) => {
   const result = inShortSteps(applying({ ...request, success: [put, ...request.success] }));
   expect(result).toMatchObject({ kind: 'txn', response: { succeeded: true } });
 });
 
-test.for(transactions)('a read-only transaction runs in short steps: %s', ([, request]) => {
+test.for(transactions)('a read-only transaction yields to the event loop often: %s', ([, request]) => {
   const reading = shared.openReading(() => undefined);
   expect(inShortSteps(reading.transaction(request))).toMatchObject({ kind: 'txn', succeeded: true });
   reading.close();
 });
 
-test("the check of a transaction's cost runs in short steps", () => {
+test('checking whether a transaction would visit too many keys yields to the event loop often', () => {
   const over = (ranges: number) => txnOf({ success: [put, ...times(ranges, () => read(all))] });
   expect(inShortSteps(shared.checkWork(over(5)))).toBeNull();
   expect(inShortSteps(shared.checkWork(over(20)))?.message).toContain('the same keys too many times');
@@ -94,7 +94,7 @@ test('a range comparison fails if only the last of many keys violates it', () =>
   });
 });
 
-test('a transaction that only reads sees nothing that is written or compacted between its steps', () => {
+test('a read-only transaction sees nothing that is written or compacted while it yields to the event loop', () => {
   const machine = filled(2 * KEYS_PER_WORK_STEP);
   const last = keyOf(2 * KEYS_PER_WORK_STEP - 1);
   const revision = BigInt(machine.revision);

@@ -75,7 +75,7 @@ function filled(...keys: string[]): Subject {
   return subject;
 }
 
-describe('revisions', () => {
+describe('revisions of the key-value store', () => {
   test('the first write gets revision 2', () => {
     const subject = new Subject();
     expect(subject.machine.revision).toBe(1);
@@ -90,28 +90,28 @@ describe('revisions', () => {
     expect(subject.range('\0', end('\0')).kvs.map((pair) => pair.modRevision)).toEqual([2n, 2n, 2n]);
   });
 
-  test('an empty deletion and a transaction without changes do not raise the revision', () => {
+  test('a deletion that matches no key and a transaction without changes do not raise the revision', () => {
     const subject = filled('a');
     subject.delete('nothing');
     subject.txn({ success: [op.range('a'), op.delete('nothing')] });
     expect(subject.machine.revision).toBe(2);
   });
 
-  test('a deletion ends the version count and the creation revision', () => {
+  test('deleting a key resets its version count and its creation revision', () => {
     const subject = filled('a', 'a');
     subject.delete('a');
     subject.put('a');
     expect(subject.range('a').kvs[0]).toMatchObject({ createRevision: 5n, modRevision: 5n, version: 1n });
   });
 
-  test('the header carries the present revision even when the past is read', () => {
+  test('the response header carries the current revision even when a past revision is read', () => {
     const subject = filled('a', 'b', 'c');
     const past = subject.range('\0', { ...end('\0'), revision: 3n });
     expect(past.kvs.map((pair) => text(pair.key))).toEqual(['a', 'b']);
     expect(past.header?.revision).toBe(4n);
   });
 
-  test('a future revision is out of range', () => {
+  test('reading at a future revision fails as out of range', () => {
     expect(filled('a').machine.range(rangeOf('a', { revision: 3n }))).toEqual({
       kind: 'error',
       error: etcdErrors.futureRevision,
@@ -130,7 +130,7 @@ describe('compaction', () => {
     });
   });
 
-  test('compacting again at or below it, or in the future, is refused', () => {
+  test('compacting again at or below the compacted revision, or at a future revision, is refused', () => {
     const subject = filled('a', 'a', 'a');
     const compact = (revision: bigint) => subject.run({ kind: 'compact', request: { revision, physical: true } });
     compact(3n);
@@ -150,10 +150,10 @@ describe('compaction', () => {
   });
 });
 
-describe('range', () => {
+describe('a range request', () => {
   const all = end('\0');
 
-  test('order is by bytes, not by characters', () => {
+  test('orders keys by bytes, not by characters', () => {
     expect(filled('\xff', 'é', 'z', 'a', '\x80', 'a\0').keys('\0', all)).toEqual([
       'a',
       'a\0',
@@ -164,14 +164,14 @@ describe('range', () => {
     ]);
   });
 
-  test('an end of "\\0" means from the key on; an end at or below the key is empty', () => {
+  test('reads from the key on if the range end is "\\0", and nothing if the end is at or below the key', () => {
     const subject = filled('a', 'b', 'c');
     expect(subject.keys('b', all)).toEqual(['b', 'c']);
     expect(subject.keys('a', end('c'))).toEqual(['a', 'b']);
     expect(subject.keys('b', end('b'))).toEqual([]);
   });
 
-  test('the limit applies after filtering and sorting, sets "more", and does not change the count', () => {
+  test('applies its limit after filtering and sorting, sets "more", and still counts all keys', () => {
     const subject = filled('a', 'b', 'c', 'd');
     const answer = subject.range('\0', {
       ...all,
@@ -184,12 +184,12 @@ describe('range', () => {
     expect(subject.range('\0', { ...all, limit: 4n }).more).toBe(false);
   });
 
-  test('a sort target other than the key with no order sorts ascending', () => {
+  test('sorts ascending if it has a sort target other than the key but no sort order', () => {
     const subject = filled('c', 'a', 'b');
     expect(subject.keys('\0', { ...all, sortTarget: pb.RangeRequest_SortTarget.CREATE })).toEqual(['c', 'a', 'b']);
   });
 
-  test('keysOnly omits the values, and countOnly omits the pairs', () => {
+  test('omits the values with keysOnly, and the key-value pairs with countOnly', () => {
     const subject = filled('a', 'b');
     expect(subject.range('\0', { ...all, keysOnly: true }).kvs.map((pair) => pair.value.length)).toEqual([0, 0]);
     expect(subject.range('a').kvs[0]?.value.length).toBeGreaterThan(0);
@@ -197,11 +197,11 @@ describe('range', () => {
   });
 });
 
-describe('compare', () => {
+describe('comparisons in a transaction', () => {
   const { EQUAL, GREATER, LESS } = pb.Compare_CompareResult;
   const { CREATE, VALUE, VERSION } = pb.Compare_CompareTarget;
 
-  test('a missing key counts as zeros', () => {
+  test('a missing key compares as having version and revisions of zero', () => {
     const subject = filled('a');
     const createdAt = (value: bigint): Partial<pb.Compare> => ({
       target: CREATE,
@@ -237,7 +237,7 @@ describe('transactions', () => {
     expect(subject.keys('\0', end('\0'))).toEqual(['a', 'b']);
   });
 
-  test('a range inside sees what the transaction wrote before it', () => {
+  test('a range request inside a transaction sees what the transaction wrote before it', () => {
     const response = filled('a').txn({ success: [op.delete('a'), op.put('b'), op.range('\0', end('\0'))] });
     expect(response).toMatchObject({
       header: { revision: 3n },
@@ -259,7 +259,7 @@ describe('transactions', () => {
     expect(new Subject().txn({ success })).toMatchObject(allowed ? { succeeded: true } : duplicate);
   });
 
-  test('128 operations are allowed, 129 are not, and nested ones count', () => {
+  test('128 operations are allowed, 129 are not, and nested operations count towards that limit', () => {
     const puts = (count: number) => Array.from({ length: count }, (_, at) => op.put(`k${at}`));
     expect(new Subject().txn({ success: puts(128) })).toMatchObject({ succeeded: true });
     expect(new Subject().txn({ success: puts(129) })).toEqual({ kind: 'error', error: etcdErrors.tooManyOps });
@@ -281,7 +281,7 @@ describe('transactions', () => {
 });
 
 describe('put', () => {
-  test('returns the previous pair on request', () => {
+  test('returns the previous key-value pair on request', () => {
     expect(filled('a').put('a', 'new', { prevKv: true })).toMatchObject({ prevKv: { version: 1n } });
     expect(new Subject().put('a', 'new', { prevKv: true })).toMatchObject({ prevKv: undefined });
   });
@@ -332,7 +332,7 @@ describe('applying log entries', () => {
     expect(() => decodeCommand(unknownKind)).toThrow(CommandFormatError);
   });
 
-  test('machines that applied the same slots have the same hash, and others do not', () => {
+  test('state machines that applied the same slots have the same hash, and others do not', () => {
     const [one, two, other] = [new KeyValueMachine(), new KeyValueMachine(), new KeyValueMachine()];
     for (const machine of [one, two]) machine.apply(1, command(1, 'a'));
     other.apply(1, command(1, 'b'));
@@ -350,7 +350,7 @@ describe('applying log entries', () => {
   });
 });
 
-describe('the read limit', () => {
+describe('the limit on how much a writing request may read', () => {
   const MIB = 1024 * 1024;
   function large(): Subject {
     const subject = new Subject();
@@ -358,7 +358,7 @@ describe('the read limit', () => {
     return subject;
   }
 
-  test('a change that reads more than 64 MiB is refused on every node, and changes nothing', () => {
+  test('a request that writes and also reads more than 64 MiB is refused on every node, and changes nothing', () => {
     const subject = large();
     const all = op.range('k', end('l'));
     const { revision } = subject.machine;

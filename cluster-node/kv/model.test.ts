@@ -110,7 +110,7 @@ test.for([1, 2, 3, 4, 6, 7])('responses, keys and leases match the reference mod
 });
 
 // Nodes of different releases compare these values. If the requests change, take the new digest from a release's machine.
-test('hashes, checksums and snapshots are those that 0.4.0 computes for the same log', async () => {
+test("the state machine's hashes, checksums and snapshots are those that release 0.4.0 computes for the same log", async () => {
   const digest = createHash('sha256');
   for await (const machine of history(5)) {
     digest.update(`${machine.stateHash()} ${machine.checksum}`);

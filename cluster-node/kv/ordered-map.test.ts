@@ -35,7 +35,7 @@ test('an ordered map keeps thousands of keys in order through additions and dele
   expect(entriesIn(map, '', null)).toEqual([['again', 'there']]);
 });
 
-test('an iteration continues at the next key, even if keys around it are added or deleted', () => {
+test('iterating over an ordered map continues at the next key, even if keys around it are added or deleted', () => {
   const map = new OrderedMap<number>();
   for (let key = 0; key < 5000; key++) map.set(String(key).padStart(4, '0'), key);
   const seen: number[] = [];

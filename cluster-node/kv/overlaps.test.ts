@@ -47,7 +47,7 @@ function randomTxn(random: Random, depth: number): pb.TxnRequest {
   return { compare: [], success: list(), failure: list() };
 }
 
-test('the check for a key that a transaction changes twice decides as earlier releases do', () => {
+test('the check for a key that a transaction changes twice accepts and refuses the same transactions as earlier releases', () => {
   let refused = 0;
   for (let seed = 1; seed <= 4000; seed++) {
     const request = randomTxn(new Random(seed), 3);

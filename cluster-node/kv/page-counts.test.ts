@@ -14,7 +14,7 @@ function storeWith(keys: number): MvccStore {
   return store;
 }
 
-test('cached page counts equal fresh counts, across several lists and between changes', () => {
+test('the cached key counts of paginated range reads equal fresh counts, across several listings and with writes in between', () => {
   const store = storeWith(1500);
   const pages = new RangeCountCache(store);
   for (let step = 0; step < 600; step++) {
@@ -38,7 +38,7 @@ test('cached page counts equal fresh counts, across several lists and between ch
   }
 });
 
-test('a list in pages visits each key a few times, not once for each page', () => {
+test('listing a key range in pages visits each key a few times in total, not once for each page', () => {
   const store = storeWith(20_000);
   const pages = new RangeCountCache(store);
   for (let at = 0; at < 20_000; at += 100)
@@ -52,7 +52,7 @@ test('a list in pages visits each key a few times, not once for each page', () =
   expect(visits.mock.calls.length).toBeLessThan(4 * 20_000);
 });
 
-test('counting part of a block in which no key was deleted visits no key', () => {
+test('a count-only range read visits no individual key if no key was deleted in that part of the index', () => {
   const store = storeWith(2000);
   const visits = vi.spyOn(store.versions, 'at');
   const request = RangeRequest.create({ key: keyOf(100), rangeEnd: keyOf(1700), countOnly: true });
@@ -60,7 +60,7 @@ test('counting part of a block in which no key was deleted visits no key', () =>
   expect(visits).not.toHaveBeenCalled();
 });
 
-test('a count equals the number of listed keys, also for reversed ranges and earlier revisions', () => {
+test("a range's count equals the number of listed keys, also for reversed ranges and earlier revisions", () => {
   const store = storeWith(1500);
   for (let step = 0; step < 400; step++) {
     const changed = keyOf((Math.floor(step / 40) * 331) % 1600);

@@ -16,7 +16,7 @@ function outcome(decode: (bytes: Uint8Array) => PutRequest, bytes: Uint8Array): 
   }
 }
 
-test('the fast codec matches the general codec for valid, damaged and random requests', () => {
+test('the hand-written codec for put requests matches the generated protobuf codec for valid, damaged and random requests', () => {
   let state = 2024;
   const random = (below: number) => {
     state = (Math.imul(state, 1103515245) + 12345) >>> 0;
@@ -50,7 +50,7 @@ test('the fast codec matches the general codec for valid, damaged and random req
 });
 
 test.for([0, 1, 127, 128, 16_383, 16_384, 2 ** 21])(
-  'a plain put of %i bytes does not need the general codec',
+  'a plain put of %i bytes is handled without the protobuf library',
   (length) => {
     const request = PutRequest.create({ key: Buffer.from('key'), value: Buffer.alloc(length, 7) });
     const encoded = PutRequest.encode(request).finish();
@@ -62,7 +62,7 @@ test.for([0, 1, 127, 128, 16_383, 16_384, 2 ** 21])(
 );
 
 test.for(['0a', '0a80', '0a0261', '0a818080800061', '0a80808080800161', '0affffffff0f61'])(
-  'a truncated or overlong length is read as the general codec reads it: %s',
+  'the hand-written put decoder reads a truncated or overlong length as the protobuf library does: %s',
   (hex) =>
     expect(outcome(decodeQuickly, Buffer.from(hex, 'hex'))).toEqual(outcome(decodeGenerally, Buffer.from(hex, 'hex'))),
 );

@@ -28,7 +28,7 @@ test.each([1, 2, 3])('the range index finds exactly the ranges that contain a ke
   }
 });
 
-test('a lookup does not visit the ranges of other prefixes, and a deleted range leaves no group', () => {
+test('finding the watched ranges that contain a key does not visit ranges of other prefixes, and a removed range leaves nothing in the index', () => {
   const index = new KeyRangeIndex<KeyTextRange>();
   const ranges = [
     { from: 'ab', end: 'ac' },

@@ -27,7 +27,7 @@ test.each([1, 2, 3])('a range count matches a full read at any revision, across 
   }
 });
 
-test('reading the first page visits few other keys, even if all keys have changed since its revision', () => {
+test('reading the first page of a range at an old revision visits few other keys, even if all keys have changed since', () => {
   const store = new MvccStore();
   for (let round = 0; round < 2; round++) {
     for (let at = 0; at < 50_000; at++) store.put({ key: keyOf(at), value: keyOf(round), lease: 0n });

@@ -34,7 +34,7 @@ test.each([
   expect(machine.revision).toBe(expected === refused ? revision : revision + 1);
 });
 
-test("previous pairs count towards a transaction's read limit only if requested, also in nested puts", () => {
+test('previous key-value pairs count towards the 64 MiB that a transaction may read only if prevKv is set, also in nested puts', () => {
   const machine = filled(65);
   const { revision } = machine;
   const puts = (prevKv: boolean) =>

@@ -46,7 +46,7 @@ test.for([1, 2, 3])('the revision index matches a sorted list, across pages and 
   }
 });
 
-test('the revision index sorts a page once, and only if it is needed and its changes came out of order', () => {
+test('the index of key changes by revision sorts one of its pages once, and only if the page is read and its changes came out of order', () => {
   const versions = new VersionStore();
   const index = new RevisionIndex(versions);
   for (const revision of [5, 5, 6, 2000, 1999, 1998]) index.add(revision, versions.addDeletion(revision));
@@ -57,14 +57,14 @@ test('the revision index sorts a page once, and only if it is needed and its cha
   expect([index.count(7, 9, 9), visits.mock.calls]).toEqual([0, []]);
 });
 
-test('the revision index refuses to replace a change that it does not have', () => {
+test('the index of key changes by revision refuses to replace a change that it does not have', () => {
   const versions = new VersionStore();
   const index = new RevisionIndex(versions);
   index.add(5, versions.addDeletion(5));
   expect(() => index.replace(versions.addDeletion(5), null)).toThrow('not in the index');
 });
 
-test('replacing the changes of a large revision in order does not search from its start each time', () => {
+test('the index of key changes by revision replaces the changes of a large revision in order without searching from its start each time', () => {
   const versions = new VersionStore();
   const index = new RevisionIndex(versions);
   const refs = times(2000, () => versions.addDeletion(5));

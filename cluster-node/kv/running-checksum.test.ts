@@ -23,25 +23,25 @@ function after(...operations: KvOperation[]): KeyValueMachine {
   return machine;
 }
 
-it('the checksum differs for different keys or leases, even after the same later requests', () => {
+it("the state machine's running checksum differs for different keys or leases, even after the same later requests", () => {
   const checksums = [put('alice'), put('bob'), grant(1n), grant(2n)].map(
     (first) => after(first, put('carol')).checksum,
   );
   expect(new Set(checksums).size).toBe(4);
 });
 
-it('a request that changes no key still changes the checksum', () => {
+it("a request that changes no key still changes the state machine's running checksum", () => {
   const idle = new KeyValueMachine();
   idle.apply(1, new Uint8Array(0));
   expect(after(revoke(1n)).checksum).not.toBe(idle.checksum);
 });
 
-it('the checksum is the same in every release', () => {
+it("the state machine's running checksum for a given log is the same in every release", () => {
   const machine = after(put('alice'), grant(-5n));
   expect(machine.checksum).toMatchInlineSnapshot(`7482081186158154`);
 });
 
-it('the checksum survives a snapshot, also after repeated requests, revoked leases and evicted sessions', async () => {
+it("the state machine's running checksum survives a snapshot, also after duplicate requests, revoked leases and evicted deduplication sessions", async () => {
   const machine = after(put('alice'), grant(1n), grant(-2n), revoke(1n));
   for (let step = 0; step < 3 * MAX_BOOTS_PER_ORIGIN; step++) {
     apply(machine, put(`${step}`), { boot: 1 + (step >> 1), sequence: 1 + ((step * 7) % 5) });

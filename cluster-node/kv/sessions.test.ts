@@ -7,7 +7,7 @@ const envelope = (sequence: number, acknowledgedBelow = 0, boot = 1) => ({
   acknowledgedBelow,
 });
 
-test('a request is admitted once, in whatever order requests come', () => {
+test('request deduplication lets each request be applied once, in whatever order requests come', () => {
   const sessions = new ClientSessions();
   expect([3, 1, 2, 3, 1, 2, 4].map((sequence) => sessions.admit(envelope(sequence)))).toEqual([
     true,
@@ -20,7 +20,7 @@ test('a request is admitted once, in whatever order requests come', () => {
   ]);
 });
 
-test("a request below its origin's acknowledged sequence is never admitted, even if it was never seen", () => {
+test('request deduplication rejects a sequence number below the one that the proposing node has acknowledged, even if it never saw that request', () => {
   const sessions = new ClientSessions();
   expect(sessions.admit(envelope(10, 9))).toBe(true);
   expect(sessions.admit(envelope(8, 1))).toBe(false);
@@ -28,7 +28,7 @@ test("a request below its origin's acknowledged sequence is never admitted, even
   expect(sessions.admit(envelope(9, 9))).toBe(false);
 });
 
-test('each boot of an origin has its own sequence, which a late command of an earlier boot does not reset', () => {
+test('request deduplication tracks each run of a proposing node separately, so a late command of an earlier run does not reset the current one', () => {
   const sessions = new ClientSessions();
   expect(sessions.admit(envelope(5, 5, 1))).toBe(true);
   expect(sessions.admit(envelope(1, 1, 2))).toBe(true);
@@ -37,7 +37,7 @@ test('each boot of an origin has its own sequence, which a late command of an ea
   expect(sessions.admit(envelope(1, 1, 2))).toBe(false);
 });
 
-test('the session of an active boot is kept, however many other boots appear', () => {
+test("request deduplication keeps the session of a node's active run, however many other runs of that node appear", () => {
   const sessions = new ClientSessions();
   for (let boot = 2; boot < 500; boot++) {
     expect(sessions.admit(envelope(boot, 0, 1))).toBe(true);
@@ -46,7 +46,7 @@ test('the session of an active boot is kept, however many other boots appear', (
   expect(sessions.admit(envelope(2, 0, 1))).toBe(false);
 });
 
-test('the least recently used boot is forgotten only beyond the limit', () => {
+test('request deduplication forgets the least recently used run of a node only when it tracks more runs than its limit', () => {
   const sessions = new ClientSessions();
   const boots = () => sessions.states().map(({ boot }) => boot);
   for (let boot = 1; boot <= MAX_BOOTS_PER_ORIGIN; boot++) sessions.admit(envelope(1, 0, boot));
@@ -55,7 +55,7 @@ test('the least recently used boot is forgotten only beyond the limit', () => {
   expect([boots().length, boots()[0], ...boots().slice(-2)]).toEqual([MAX_BOOTS_PER_ORIGIN, 3, 1, 999]);
 });
 
-test.for([1, 2])('the session table admits a request once and stores only unfinished ones (seed %i)', (seed) => {
+test.for([1, 2])('deduplication admits a request once and stores only unfinished ones (seed %i)', (seed) => {
   const random = new Random(seed);
   const origins = [1, 2, 10].map((origin) => ({ origin, boot: 7, floor: 0, applied: new Float64Array() }));
   let sessions = new ClientSessions();

@@ -186,7 +186,7 @@ test.each([1, 2, 3, 4, 5, 6])(
   },
 );
 
-describe('a snapshot view', () => {
+describe('the point-in-time view of the store from which a snapshot is written', () => {
   function filled(keys: number): { machine: KeyValueMachine; run: (operation: KvOperation) => void } {
     const machine = new KeyValueMachine();
     let sequence = 0;
@@ -210,7 +210,7 @@ describe('a snapshot view', () => {
     request: { revision: BigInt(revision), physical: true },
   });
 
-  test('stays complete even if all keys are deleted, compacted and swept while it is read', async () => {
+  test('stays complete even if all keys are deleted, compacted and garbage-collected while it is read', async () => {
     const { machine, run } = filled(5000);
     const before = observable(machine);
     const chunks = machine.snapshot().chunks();
@@ -247,7 +247,7 @@ describe('a snapshot view', () => {
     expect(streamOf(restored).equals(streamOf(machine))).toBe(true);
   });
 
-  test('releases its versions when it is closed early', () => {
+  test('releases the old key versions that it retained when it is closed early', () => {
     const { machine, run } = filled(100);
     for (const chunk of machine.snapshot().chunks()) if (chunk.length > 0) break;
     machine.snapshot().close();
@@ -258,7 +258,7 @@ describe('a snapshot view', () => {
     expect(machine.sweep(1000)).toBe(false);
   });
 
-  test('visits a bounded number of versions for each chunk', () => {
+  test('visits a bounded number of key versions for each chunk of the snapshot', () => {
     const { machine, run } = filled(1);
     const view = machine.snapshot();
     for (let count = 0; count < 20_000; count++) run(putOf('key 0'));
@@ -267,7 +267,7 @@ describe('a snapshot view', () => {
     expect(lengths.reduce((sum, length) => sum + length)).toBeLessThan(300);
   });
 
-  test('sweeps the long history of one key in bounded steps', () => {
+  test('lets the long history of one key be garbage-collected in bounded steps', () => {
     const { machine, run } = filled(1);
     for (let count = 0; count < 5000; count++) run(putOf('key 0', String(count)));
     run(compactAt(machine.revision));
@@ -325,7 +325,7 @@ describe('a damaged snapshot', () => {
   });
 });
 
-test('a snapshot is due after enough bytes, at least half the size of the last snapshot, or after enough slots', () => {
+test('a snapshot is due once the log has grown by a minimum size and by half the size of the last snapshot, or by a maximum number of slots', () => {
   const machine = new KeyValueMachine({ slotInterval: 10, minBytes: 1000, maxSlots: 100 });
   const due: number[] = [];
   const put = (slot: number, valueBytes: number) => {

@@ -31,7 +31,7 @@ function sweepAll(machine: KeyValueMachine): void {
   while (machine.sweep(10_000));
 }
 
-test('a command encodes its stamp and its user, and a truncated command is refused', () => {
+test("a log command's time, author and user survive encoding and decoding, and a truncated command is refused", () => {
   const stamp = { atUnixMs: 1_798_000_000_000, author: '["10.0.0.7","api",null]' };
   const envelope = { request: { origin: 1, boot: 2, sequence: 3 }, acknowledgedBelow: 3, user: 'änn', stamp };
   const bytes = encodeCommand(envelope, clock(77));
@@ -40,7 +40,7 @@ test('a command encodes its stamp and its user, and a truncated command is refus
     expect(() => decodeCommand(bytes.subarray(0, length))).toThrow(CommandFormatError);
 });
 
-test('the times of revisions never decrease, and only changes get a stamp', () => {
+test('the times recorded for revisions never decrease, and only requests that change keys get a time and an author', () => {
   const machine = new KeyValueMachine();
   run(machine, put('a'), 5000);
   run(machine, remove('missing'), 9000, 'eve');
@@ -50,7 +50,7 @@ test('the times of revisions never decrease, and only changes get a stamp', () =
   expect(machine.stamps.of(3)?.author).toBe('bob');
 });
 
-test('stamps change neither hash nor checksum, and a machine without them keeps the older format', () => {
+test('recording the time and author of revisions changes neither state hash nor checksum, and a store without them keeps the older snapshot format', () => {
   const [stamped, plain] = [new KeyValueMachine(), new KeyValueMachine()];
   run(stamped, put('a'), 5000);
   run(plain, put('a'));
@@ -81,7 +81,7 @@ test('a time resolves to a revision only if the recorded history covers that tim
   expect(machine.revisionAt(4999)).toEqual({ kind: 'tooEarly', earliestUnixMs: 5000 });
 });
 
-test('a present value keeps its stamp through compaction and a restore that raises the revision', async () => {
+test("a key's current value keeps its recorded time and author through compaction and a restore that raises the revision", async () => {
   const machine = new KeyValueMachine();
   run(machine, put('old'), 1000, 'bob');
   for (let at = 0; at < 3 * STAMPS_PER_PAGE; at++) run(machine, put('busy'), 2000 + at);
@@ -96,7 +96,7 @@ test('a present value keeps its stamp through compaction and a restore that rais
   expect(restored.stamps.of(restored.revision)?.atUnixMs).toBe(machine.stamps.lastUnixMs);
 });
 
-test('future times are corrected only by a clock command that names the latest time', () => {
+test('revision times that lie in the future are corrected only by a clock correction command that names the latest recorded time', () => {
   const machine = new KeyValueMachine();
   run(machine, put('a'), 1000);
   run(machine, put('a'), 9e12);
@@ -109,7 +109,7 @@ test('future times are corrected only by a clock command that names the latest t
   expect(timesOf(machine, 2, 3, 4, 5)).toEqual([1000, 3000, 3000, 4000]);
 });
 
-test('stamps of a thousand clients add at most 16 bytes to each revision', () => {
+test('recording the time and author of writes by a thousand clients adds at most 16 bytes to each revision', () => {
   const [stamped, plain] = [new KeyValueMachine(), new KeyValueMachine()];
   for (let at = 0; at < 40_000; at++) {
     run(stamped, put('a'), at + 1, `["10.0.${at % 1000}","api",null]`);
@@ -120,7 +120,7 @@ test('stamps of a thousand clients add at most 16 bytes to each revision', () =>
   expect(more).toBeLessThanOrEqual(16);
 });
 
-test.for([1, 2, 3])('nodes agree on every stamp, however they sweep and restart (seed %i)', async (seed) => {
+test.for([1, 2, 3])("nodes agree on each revision's time and author across restarts (seed %i)", async (seed) => {
   const random = new Random(seed);
   const below = (end: number) => Math.floor(random.between(0, end));
   const idle = new KeyValueMachine();

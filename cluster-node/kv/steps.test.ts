@@ -32,7 +32,7 @@ function filled(keys = KEYS, value = bytes('')): MvccStore {
   return store;
 }
 
-test('sorting in steps is stable, and pauses after each run of 512 and each merged step', () => {
+test('the incremental sort is stable, and yields to the event loop after each run of 512 items and each merge step', () => {
   const random = new Random(1);
   const items = times(KEYS, (at) => ({ at, rank: random.integer(0, 50) }));
   const byRank = (a: { rank: number }, b: { rank: number }) => a.rank - b.rank;
@@ -42,7 +42,7 @@ test('sorting in steps is stable, and pauses after each run of 512 and each merg
   expect(counted(minInSteps(items, byRank))).toEqual({ pauses: 1, result: expected.slice(0, 1) });
 });
 
-test('a read selects 1,024 keys in a step, and returns or measures 4,096', () => {
+test('a range read yields to the event loop after selecting 1,024 keys, and after returning or measuring 4,096', () => {
   const store = filled();
   const { pauses, result } = counted(executeRange(store, read()));
   const keys = result.kind === 'range' ? result.response.kvs.map(({ key }) => key) : [];
@@ -53,7 +53,7 @@ test('a read selects 1,024 keys in a step, and returns or measures 4,096', () =>
   );
 });
 
-test('a read with a limit keeps one more version than it returns, and stops there if the count is known', () => {
+test('a range read with a limit holds only one key more than it returns, and stops scanning there if the total count is already known', () => {
   const kept: number[] = [];
   const selecting = { now: 2, count: KEYS, onKept: (refs: number) => void kept.push(refs) };
   const selection = counted(selectRange(filled(), read({ limit: 1500n }), selecting));
@@ -61,7 +61,7 @@ test('a read with a limit keeps one more version than it returns, and stops ther
   expect(kept).toEqual([1024, 477]);
 });
 
-test('counting keys that have changed since the requested revision is split into steps', () => {
+test('counting keys that have changed since the requested revision yields to the event loop in between', () => {
   const store = filled();
   runToCompletion(store.deleteRange(all));
   store.commit();
@@ -70,7 +70,7 @@ test('counting keys that have changed since the requested revision is split into
   expect(pauses).toBeGreaterThan(KEYS / 1024);
 });
 
-test('a range deletion yields after 1,024 keys, including deleted keys, or after 1 MiB', () => {
+test('a range deletion yields to the event loop after 1,024 keys, including already deleted ones, or after 1 MiB', () => {
   const store = filled(2500);
   expect(counted(store.deleteRange(all))).toEqual({ pauses: 2, result: 2500 });
   store.resume();
@@ -78,7 +78,7 @@ test('a range deletion yields after 1,024 keys, including deleted keys, or after
   expect(counted(filled(10, Buffer.alloc(2 ** 18)).deleteRange(all))).toEqual({ pauses: 2, result: 10 });
 });
 
-test('ending a lease yields between steps while it collects, sorts and deletes the keys', () => {
+test("ending a lease yields to the event loop while it collects, sorts and deletes the lease's keys", () => {
   expect(counted(filled(2048).endLease(1n)).pauses).toBe(2 + 3 + 2);
 });
 
@@ -89,11 +89,11 @@ test.for<[string, number, pb.RequestOp]>([
   ['a read of a range', 2, op.range(all)],
   ['a read of the past', 2, op.range({ ...span('a'), revision: 1n })],
   ['a deletion of a range', 2, op.delete(all)],
-])('a transaction with %s yields between steps %i times', ([, pauses, operation]) => {
+])('a transaction with %s yields to the event loop %i times', ([, pauses, operation]) => {
   expect(counted(execute(filled(3), [operation])).pauses).toBe(pauses);
 });
 
-test('comparisons yield according to the number of keys, of ranges and of compared bytes', () => {
+test("a transaction's comparisons yield to the event loop according to the number of keys, of ranges and of compared bytes", () => {
   const { VALUE, MOD } = pb.Compare_CompareTarget;
   const pauses = (store: MvccStore, parts: Partial<pb.Compare>, count = 1) => {
     const compare = times(count, () =>
@@ -106,7 +106,7 @@ test('comparisons yield according to the number of keys, of ranges and of compar
   expect([pauses(filled(), {}), pauses(large, span(keyOf(0)), 1000)]).toEqual([2, 2]);
 });
 
-test("the check of a transaction's cost yields while it walks long key histories", () => {
+test('checking whether a transaction is too expensive yields to the event loop while it walks long key histories', () => {
   const store = new MvccStore();
   for (let version = 0; version < KEYS_PER_WORK_STEP; version++) {
     store.put({ key: bytes('h'), value: bytes(''), lease: 0n });

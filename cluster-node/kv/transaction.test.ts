@@ -14,7 +14,7 @@ it.each([
   ['one serializable range', txn([range(true)]), true],
   ['one linearizable range', txn([range(false)]), false],
   ['a linearizable range in the other branch', txn([range(true)], [range(false)]), false],
-])('a transaction with %s may be answered from old state: %s', (_name, request, expected) => {
+])('a transaction with %s counts as a serializable read: %s', (_name, request, expected) => {
   expect(isReadOnlyTxn(request)).toBe(true);
   expect(isSerializableTxn(request)).toBe(expected);
 });
@@ -24,13 +24,13 @@ it.for([
   { name: 'a put', operation: op.put('a'), readsOnly: false, puts: true },
   { name: 'a deletion', operation: op.delete(span('a')), readsOnly: false, puts: false },
   { name: 'an empty operation', operation: { request: undefined }, readsOnly: false, puts: false },
-])('$name is found in either branch and at any depth', ({ operation, readsOnly, puts }) => {
+])('classifying a transaction finds $name in either branch and at any depth', ({ operation, readsOnly, puts }) => {
   const ops = [range(true), operation];
   for (const request of [txn(ops), txn([], ops), txn([op.txn({ failure: [op.txn({ success: ops })] })])])
     expect([isReadOnlyTxn(request), txnHasPut(request), isSerializableTxn(request)]).toEqual([readsOnly, puts, false]);
 });
 
-it('the size of a response counts keys and values, and 64 bytes for each pair and each response', () => {
+it("the estimated size of a transaction's response counts keys and values, and 64 bytes for each key-value pair and each nested response", () => {
   const machine = new KeyValueMachine();
   run(machine, batch([...'abc'].map((key) => op.put(key, { value: bytes('0123456789') }))));
   const nested = op.txn({ success: [op.put('a', { prevKv: true }), op.delete({ ...span('b', 'd'), prevKv: true })] });

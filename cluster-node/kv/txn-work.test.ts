@@ -46,13 +46,13 @@ test.for<[string, number, pb.RequestOp]>([
   expect([fitting, fitting + 1].map(repeated)).toEqual([undefined, grpcCode.invalidArgument]);
 });
 
-test('only the compares count towards the cost limit of a read-only transaction', () => {
+test('only the compares of a read-only transaction count towards the limit on how many keys a transaction may visit', () => {
   const machine = filled();
   expect(check(machine, { success: times(600, () => op.range(many)) })).toBeUndefined();
   expect(check(machine, { compare: times(600, () => pb.Compare.create(many)) })).toBe(grpcCode.invalidArgument);
 });
 
-test('a transaction with four ranges passes the cost check without a key count, unless a range is sorted', () => {
+test('a transaction with four ranges passes the limit on visited keys without its keys being counted, unless a range is sorted', () => {
   const machine = new KeyValueMachine();
   run(machine, batch(times(7000, (at) => op.put(`k${at}`))));
   const unsorted = txnOf({ success: [op.put('a'), ...times(4, () => op.range(many))] });

@@ -23,7 +23,7 @@ function read(store: MvccStore, revision = store.revision): string[] {
   });
 }
 
-test('a compaction frees memory, even if a few versions remain in every slab', () => {
+test('a compaction frees memory, even if a few key versions remain in every memory slab', () => {
   const store = new MvccStore();
   // 3000 versions of 1 KB, one in fifty of which is the only one of its key.
   for (let number = 0; number < 3000; number++) put(store, number % 50 === 0 ? `lone ${number}` : 'often', 1000);
@@ -46,7 +46,7 @@ test('a compaction frees memory, even if a few versions remain in every slab', (
   expect(read(store)).toEqual(before);
 });
 
-test('a view retains only the versions that it sees, so overlapping views do not accumulate memory', () => {
+test('a point-in-time view of the store retains only the key versions that it sees, so overlapping views do not accumulate memory', () => {
   const store = new MvccStore();
   const fill = () => {
     for (let number = 0; number < 1000; number++) put(store, `key ${number % 10}`, 1000);
@@ -71,7 +71,7 @@ test('a view retains only the versions that it sees, so overlapping views do not
   expect(store.held.versionBytes).toBeLessThan(3 * SLAB_BYTES);
 });
 
-test('a store that is repeatedly filled and emptied does not grow', () => {
+test('the memory of a key-value store that is repeatedly filled and emptied does not grow', () => {
   const store = new MvccStore();
   for (let round = 0; round < 50; round++) {
     for (let number = 0; number < 8; number++) put(store, `key ${number}`, 30_000);
@@ -86,7 +86,7 @@ test('a store that is repeatedly filled and emptied does not grow', () => {
   }
 });
 
-test('versions that a view has visited stay readable until it is closed, even if they are moved or dropped', () => {
+test('key versions read through a point-in-time view of the store stay readable until it is closed, even if they are moved in memory or compacted', () => {
   const store = new MvccStore();
   for (let number = 0; number < 3000; number++) put(store, number % 50 === 0 ? `lone ${number}` : 'often', 1000);
   store.compact(store.revision);
@@ -105,7 +105,7 @@ test('versions that a view has visited stay readable until it is closed, even if
   expect(store.held.versionBytes).toBeLessThan(3_000_000 + 4 * SLAB_BYTES);
 });
 
-test('a large value has its own slab, which is freed with the value', () => {
+test('a large value is stored in its own memory slab, which is freed with the value', () => {
   const store = new MvccStore();
   put(store, 'large', 1_000_000);
   put(store, 'small', 10);
@@ -118,7 +118,7 @@ test('a large value has its own slab, which is freed with the value', () => {
   expect(read(store)).toEqual(['large: 500000 lar', 'small: 10 sma']);
 });
 
-test('deleting every third key frees memory, and the sweep needs little extra memory', () => {
+test('deleting every third key frees memory, and the garbage collection of their versions needs little extra memory', () => {
   const store = new MvccStore();
   for (let number = 0; number < 18_000; number++) put(store, `${number % 3} ${(number * 7919) % 18_000}`, 1000);
   runToCompletion(store.deleteRange({ key: Buffer.from('0'), rangeEnd: Buffer.from('1') }));
@@ -132,7 +132,7 @@ test('deleting every third key frees memory, and the sweep needs little extra me
   expect(read(store)).toEqual(before);
 });
 
-test('versions read back correctly on both sides of each limit of the short header', () => {
+test('stored key versions read back correctly on both sides of each size limit of their compact in-memory header', () => {
   const sizes = [
     [1, 0],
     [1, 32_766],
@@ -161,13 +161,13 @@ test('versions read back correctly on both sides of each limit of the short head
     }
 });
 
-test('a small version costs 24 bytes besides key and value', () => {
+test('a small key version takes 24 bytes of memory besides its key and value', () => {
   const store = new MvccStore();
   put(store, 'sixteen letters.', 256);
   expect(store.held.versionBytes - store.held.unusedBytes).toBe(24 + 16 + 256);
 });
 
-test('a large store counts only the used part of its slabs, and defragments them in short steps', () => {
+test('a large key-value store counts only the used part of its memory slabs, and defragments them in short steps', () => {
   const store = new MvccStore();
   for (let number = 0; number < 500; number++) put(store, `${number % 2} ${number}`, 100_000);
   const full = store.held.versionBytes;

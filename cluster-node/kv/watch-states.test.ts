@@ -26,7 +26,7 @@ describe.for<[string, number, () => Partial<Client>]>([
     return { node, client, other, finish, all: [...keysOf('a', missed), 'a/next', 'a/last'] };
   }
 
-  test.for([false, true])('gets every change once (machine replaced: %s)', async (isReplaced) => {
+  test.for([false, true])('gets every event once (snapshot loaded: %s)', async (isReplaced) => {
     const { node, client, finish, all } = begin();
     expect(node.watches.isUpToDate(client)).toBe(missed === 0);
     if (isReplaced) await node.reload();
@@ -41,7 +41,7 @@ describe.for<[string, number, () => Partial<Client>]>([
     expect(node.tasks).toEqual([]);
   });
 
-  test('gets nothing after its removal', () => {
+  test('gets no events after it is removed', () => {
     const { node, client, other, finish, all } = begin();
     times(2, () => node.watches.remove(client));
     finish();
@@ -53,7 +53,7 @@ describe.for<[string, number, () => Partial<Client>]>([
     ]);
   });
 
-  test.for([false, true])('may remove itself during a delivery (and refuse it: %s)', (isRefusing) => {
+  test.for([false, true])('may remove itself while receiving events (and refuse them: %s)', (isRefusing) => {
     const { node, client, other, finish, all } = begin();
     let deliveries = 0;
     client.onTell = () => {
@@ -76,7 +76,7 @@ describe.for<[string, number, () => Partial<Client>]>([
   });
 });
 
-describe('changes that the watch registry has not been notified of yet', () => {
+describe('key changes that are applied but not yet dispatched to watchers', () => {
   function putSilently({ store }: Node, keys: readonly string[]): void {
     for (const key of keys) {
       store.put({ key: bytes(key), value: bytes(''), lease: 0n });
@@ -95,7 +95,7 @@ describe('changes that the watch registry has not been notified of yet', () => {
     for (const heard of [behind.heard.slice(300), added.heard.slice(1)]) expect(heard).toEqual(['a/x', 'a/y', 'a/z']);
   });
 
-  test.for([false, true])('are never skipped when they are compacted (machine replaced: %s)', async (isReplaced) => {
+  test.for([false, true])('are never silently skipped when compacted (snapshot loaded: %s)', async (isReplaced) => {
     const node = new Node();
     const clients = [2, 3, 4, 5].map((from) => node.watch('a', from));
     putSilently(node, ['a/2', 'a/3']);
@@ -115,7 +115,7 @@ test('a watcher can select one key, a range, or all keys from a given key on', (
   expect(clients.map(({ heard }) => heard.join())).toEqual(['b', 'b,bb', 'b,bb,c']);
 });
 
-test('watchers that refuse a delivery share one retry timer', () => {
+test('watchers that cannot take their events at the moment share one retry timer', () => {
   const node = new Node();
   const clients = times(2, () => node.watch('a', 2));
   for (const key of ['a/1', 'a/2']) {
@@ -128,7 +128,7 @@ test('watchers that refuse a delivery share one retry timer', () => {
   expect(clients.map(({ heard }) => heard.join())).toEqual(['a/1,a/2', 'a/1,a/2']);
 });
 
-test('watchers of a full stream wait without a timer, and then catch up together', () => {
+test('watchers on a gRPC stream whose send buffer is full wait without a timer, and then catch up together', () => {
   const [node, stream] = [new Node(), { room: 0 }];
   node.stepMs = 0;
   const clients = times(3, () => node.watch('a', 2, { stream }));
@@ -147,7 +147,7 @@ test.for([
   { keys: 100, missedElsewhere: 300, isAtOnce: true },
   { keys: 1500, missedElsewhere: 7000, isAtOnce: true },
 ])(
-  'a range is read by key only if that is much cheaper than by revision: %j',
+  'a watcher catches up by scanning its keys only if that is much cheaper than scanning the missed revisions: %j',
   ({ keys, missedElsewhere, isAtOnce }) => {
     const node = new Node();
     node.change(keysOf('a', keys));
@@ -156,7 +156,7 @@ test.for([
   },
 );
 
-describe('a time slice of catch-up', () => {
+describe('the time slice in which lagging watchers catch up on history', () => {
   /** The watcher has missed 100 changes, of which a step delivers one. */
   function farBehind(stepMs: number) {
     const node = Object.assign(new Node(), { stepMs });
@@ -172,7 +172,7 @@ describe('a time slice of catch-up', () => {
     expect(times(2, farBehind(0.125).turn)).toEqual([4, 4]);
   });
 
-  test('reads two revisions for each new one, but for at most ten milliseconds', () => {
+  test('reads two old revisions for each newly written one, but for at most ten milliseconds', () => {
     const { node, turn } = farBehind(1);
     const read = [3, 0, 20, 0].map((written) => {
       node.putEach(keysOf('b', written));
@@ -197,7 +197,7 @@ describe('a time slice of catch-up', () => {
   });
 });
 
-test('other watchers still catch up after a compaction has overtaken one cursor', () => {
+test('other watchers still catch up after a compaction has removed the revisions that one lagging watcher needed', () => {
   const node = new Node();
   node.putEach(keysOf('a', 600));
   const [lost, kept] = [node.watch('a', 2), node.watch('a', 302)];
@@ -206,7 +206,7 @@ test('other watchers still catch up after a compaction has overtaken one cursor'
   expect([lost.lostAt, kept.heard.length]).toEqual([100, 300]);
 });
 
-test('watchers of the same range get the same list, so that it is encoded once', () => {
+test('watchers of the same range get the same event list object, so that it is encoded once', () => {
   const node = new Node();
   const lists: unknown[] = [];
   times(2, () => node.watch('a', 2, { deliver: (changes) => lists.push(changes) > 0 }));

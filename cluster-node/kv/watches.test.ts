@@ -20,7 +20,7 @@ describe('resuming a watch', () => {
     },
   );
 
-  test('visits few versions for a small range, regardless of other changes and waiting watchers', () => {
+  test('visits few key versions for a small range, regardless of changes to other keys and of other waiting watchers', () => {
     const node = new Node();
     const names = keysOf('a', 2000);
     const from = node.putEach(names.map((name) => `${name}/task`));
@@ -32,7 +32,7 @@ describe('resuming a watch', () => {
     expect(meter.visits).toBeLessThan(20 * names.length);
   });
 
-  test('takes about one pass for all large ranges together, whatever their start revisions', () => {
+  test('takes about one pass over the history for all watchers of large ranges together, whatever their start revisions', () => {
     const node = new Node();
     const keys = Array.from({ length: 20_000 }, (_, at) => `${at % 40}/${at}`);
     const from = node.putEach(keys);
@@ -46,7 +46,7 @@ describe('resuming a watch', () => {
 });
 
 describe('a watcher', () => {
-  test('that missed little does not wait for one that missed much', () => {
+  test('that missed few events does not wait for one that missed many', () => {
     const node = new Node();
     const far = node.watch('a', node.putEach(keysOf('a', 2000), 1000));
     const near = node.watch('a', node.store.revision);
@@ -54,7 +54,7 @@ describe('a watcher', () => {
     expect([far, near].map((client) => node.watches.isUpToDate(client))).toEqual([false, true]);
   });
 
-  test('is cancelled if its next revision is compacted while its stream is full', () => {
+  test("is cancelled if its next revision is compacted while its stream's send buffer is full", () => {
     const node = new Node();
     const client = node.watch('a', node.putEach(keysOf('a', 600), 1000), { stream: { room: 1 } });
     node.work();
@@ -65,7 +65,7 @@ describe('a watcher', () => {
     expect([client.lostAt, client.heard.length]).toEqual([601, length]);
   });
 
-  test('is retried after a delay if it refuses a delivery', () => {
+  test('is offered its events again after a delay if it cannot take them at once', () => {
     const node = new Node();
     const client = node.watch('a', node.putEach(keysOf('a', 5)), { isRefusing: true });
     expect(node.tasks.map(({ delayMs }) => delayMs)).toEqual([100]);
@@ -96,7 +96,7 @@ describe('a watcher', () => {
     },
   );
 
-  test('finds versions that were moved to free their slabs', async () => {
+  test('still gets the events for key versions that were moved in memory by defragmentation', async () => {
     const node = new Node();
     const keys = keysOf('a', 3000);
     node.change(keys, { bytes: 4000 });
@@ -119,7 +119,7 @@ describe('a watcher', () => {
     expect([large.lostAt, small.heard]).toEqual([null, [...keysOf('b', 300), 'b/last']]);
   });
 
-  test('with a future start revision is not up to date before that revision is next', () => {
+  test('with a future start revision does not count as up to date until that revision is the next to be written', () => {
     const node = new Node();
     const client = node.watch('a', 3);
     const wasUpToDate = ['a/2', 'a/3', 'a/4'].map((key) => {
@@ -132,7 +132,7 @@ describe('a watcher', () => {
   });
 });
 
-test('a watcher catches up even if writers add more between time slices than one step reads', () => {
+test('a lagging watcher catches up even if writers add more revisions between its turns than it normally reads in one', () => {
   const node = new Node();
   const keys = keysOf('a', 5000);
   const client = node.watch('a', node.putEach(keys.slice(0, 1000), 256));

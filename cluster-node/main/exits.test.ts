@@ -37,13 +37,13 @@ test.for([
   expect(reasonOf(exitForDiskError(folder, failure('EIO')))).toBe('diskFailed');
 });
 
-test('a disk error stops the node for good the second time, or if it cannot be recorded', () => {
+test('a disk error at startup stops the node without further restarts the second time, or at once if the error cannot be recorded', () => {
   const folder = dataFolder();
   const exits = [folder, folder, join(folder, 'gone')].map((dataDir) => exitForStartError(dataDir, failure('EIO')));
   expect(exits.map(reasonOf)).toEqual(['diskFailed', 'diskStoodDown', 'diskStoodDown']);
 });
 
-test('EACCES on a port exits as portUnavailable, not as a disk error, and keeps the address', () => {
+test('EACCES on a listening port makes the node exit as portUnavailable, not with a disk error, and name the address', () => {
   const error = new ListenError('', { cause: Object.assign(failure('EACCES'), { address: '::1', port: 443 }) });
   expect(reasonOf(exitForStartError('/data', error))).toBe('portUnavailable');
   expect(systemErrorOf(error)).toEqual({ code: 'EACCES', address: '[::1]:443' });

@@ -79,7 +79,7 @@ test('idle followers send their heartbeats with their reply to the leader, savin
   expect(counts).toEqual({ messages: 120, writes: 100, wakeUps: 80 });
 });
 
-test.for([0, 20, 40, 60, 80])('followers drop a leader that goes silent at %i ms within the timeout', (afterMs) => {
+test.for([0, 20, 40, 60, 80])('followers give up within the timeout on a leader silent from %i ms', (afterMs) => {
   const cluster = new IdleCluster();
   const leaders = () => cluster.loops.map((loop) => loop.status().believedLeader);
   const [leader] = leaders();

@@ -81,13 +81,13 @@ async function expectDurable(root: string, change: (root: string) => unknown): P
 
 test.for(Object.entries(writers))('%s survives a power cut', ([, write]) => expectDurable(temporaryDisk(), write));
 
-test('an expired quarantine does not come back after a power cut', async () => {
+test("a node's quarantine marker file, once removed as expired, does not come back after a power cut", async () => {
   const root = temporaryDisk();
   await enterQuarantine(root, quarantine);
   await expectDurable(root, () => leaveQuarantine(root, { ...quarantine, atUnixMs: 0 }));
 });
 
-test('the flight record survives a power cut after ten seconds of samples', async () => {
+test("a node's on-disk history of metrics and events survives a power cut after ten seconds of samples", async () => {
   const dataDir = temporaryDisk();
   const read = () =>
     (['events', 'seconds'] as const).map((track) =>

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { AlarmRegistry } from '../server/events/alarms.ts';
 import { openMaintenanceLockFile, seemsWritable } from './start-maintenance-lock.ts';
 
-test('a node has an alarm with the cause for as long as it cannot store the maintenance lock', async () => {
+test('a node raises an alarm with the cause for as long as it cannot store the lock that lets one node at a time go down for maintenance', async () => {
   const root = mkdtempSync(join(tmpdir(), 'synod-lock-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const nodeDir = join(root, 'node');

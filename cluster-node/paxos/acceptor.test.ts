@@ -11,8 +11,8 @@ import {
   voters,
 } from '../programs/simulator/under-test/lone-core.ts';
 
-describe('a promise', () => {
-  it('is sent only once its record is durable, also when the prepare is repeated', () => {
+describe("an acceptor's promise", () => {
+  it('is sent only once it is synced to disk, also when the prepare is repeated', () => {
     const node = new LoneCore();
     expect(node.prepare(MID).records).toEqual([{ kind: 'promised', ballot: MID }]);
     expect(node.prepare(MID).all).toMatchObject([{ to: 3, message: { kind: 'promise' }, afterDurable: 1 }]);
@@ -31,7 +31,7 @@ describe('a promise', () => {
   });
 
   it.for([16, 64, 1024, 2048, 65_536])(
-    'reports every accepted and lost slot with batches of %i bytes',
+    'reports every slot accepted or lost from disk, in pages of %i bytes',
     (maxBatchBytes) => {
       const faulty = [1, 9, 10, 20, 33].map((slot) => ({ slot, ballot: MID }));
       const accepted = entries(2, 30, LOW).filter(({ slot }) => slot !== 9 && slot !== 15);
@@ -85,7 +85,7 @@ describe('a promise', () => {
   );
 });
 
-describe('an acceptance', () => {
+describe('accepting a proposal', () => {
   it.for([0, 1])('of %i entries also promises its ballot', (count) => {
     const node = new LoneCore();
     expect(node.accept(MID, entries(1, count, MID)).records[0]).toEqual({ kind: 'promised', ballot: MID });
@@ -104,21 +104,21 @@ describe('an acceptance', () => {
     expect(node.accept(MID, [entry(1, MID, 'other'), entry(2, MID)]).written).toEqual(['v2']);
   });
 
-  it('counts the decisions in the same message before it applies the limit of undecided slots', () => {
+  it('first marks the slots that the same message announces as decided, and only then applies the limit on undecided slots', () => {
     const node = new LoneCore({}, { maxUndecidedSlots: 1 });
     node.accept(LOW, entries(1, 3, LOW));
     expect(node.accept(LOW, entries(3, 7, LOW), 2).written).toEqual(['v4', 'v5', 'v6']);
   });
 });
 
-describe('an acknowledgement', () => {
+describe("an acceptor's acknowledgement of accepted slots", () => {
   /** The reply to a leader that sends slot 1 again. It leaves at once, so it may count only what is durable. */
   function durableAt(node: LoneCore) {
     const replies = node.accept(node.ballot, entries(1, 1, node.ballot)).sent('accepted');
     return replies.find(({ afterDurable }) => afterDurable === 0)?.durableUpTo;
   }
 
-  it('is sent once, after the last record that it covers is durable', () => {
+  it('is sent once, after the last log record that it covers is synced to disk', () => {
     const node = new LoneCore();
     expect(node.accept(LOW, entries(1, 2, LOW)).sent('accepted')).toMatchObject([
       { to: 2, ballot: LOW, durableUpTo: 2, receivedUpTo: 2, afterDurable: 3 },
@@ -126,7 +126,7 @@ describe('an acknowledgement', () => {
     expect(node.accept(LOW, []).sent('accepted')).toEqual([]);
   });
 
-  it('advances with each sync, and never beyond it', () => {
+  it('advances with each disk sync, and never beyond what is synced', () => {
     const node = new LoneCore();
     for (const slot of [1, 2, 3]) node.accept(LOW, [entry(slot, LOW)]);
     for (const record of [1, 2, 3, 4]) {
@@ -161,11 +161,11 @@ describe('an acknowledgement', () => {
     expect(node.accept(MID, [entry(2, MID)]).sent('accepted')).toMatchObject([{ durableUpTo: 3 }]);
   });
 
-  it('covers the entries that were on disk at the start', () => {
+  it('covers the entries that were already on disk when the node started', () => {
     expect(durableAt(new LoneCore({ accepted: entries(1, 2, LOW) }))).toBe(2);
   });
 
-  it('counts learned values once they are durable, and only for the promised ballot', () => {
+  it('covers decided values fetched from a peer once they are synced to disk, and is sent only for the promised ballot', () => {
     const node = new LoneCore();
     node.accept(MID, []);
     node.sync();

@@ -32,7 +32,7 @@ function recovered(candidate: LoneCore, reported: readonly PaxosEntry[] = []): s
 }
 
 describe('a new leader', () => {
-  it('proposes its barrier after the recovered slots, and new values once that is decided', () => {
+  it("proposes a barrier entry, which voids older leaders' leftovers, after the recovered slots, and new values once that is decided", () => {
     const node = new LoneCore({ accepted: entries(1, 2, LOW) }, { generationKey: 7 }).campaign();
     const [sent] = node.promise(2).sent('accept', 2);
     expect(sent?.entries.map(({ value }) => decodeBarrier(value))).toEqual([
@@ -46,7 +46,7 @@ describe('a new leader', () => {
     expect(node.accepted(2, 3).written).toEqual(['p1']);
   });
 
-  it('answers no read before its barrier is decided', () => {
+  it("answers no read before its barrier entry, which voids older leaders' leftovers, is decided", () => {
     const node = new LoneCore({ promised: LOW, decidedUpTo: 4 }).lead();
     node.sync();
     node.give({ kind: 'read', request: requestId(1) });
@@ -54,7 +54,7 @@ describe('a new leader', () => {
     expect(node.accepted(2, 5).of('readReady')).toMatchObject([{ readSlot: 5 }]);
   });
 
-  it.each([0, 9])('writes nothing after the seed of slot %i until a client does', (seedSlot) => {
+  it.each([0, 9])('of a cluster restored at slot %i adds no log entry until a client writes', (seedSlot) => {
     const node = new LoneCore({ decidedUpTo: seedSlot }, { seedSlot }).lead();
     node.give({ kind: 'read', request: requestId(1) });
     expect(node.reply(2).of('readReady')).toMatchObject([{ readSlot: seedSlot }]);
@@ -65,7 +65,7 @@ describe('a new leader', () => {
     expect(node.accepted(2, seedSlot + 1).written).toEqual(['p2']);
   });
 
-  it('proposes no barrier unprompted while a voter is absent or ahead, because a disk may have lost slots', () => {
+  it('delays its barrier entry, which voids leftover entries, while no client writes and a voter is absent or ahead, as a disk may have lost slots', () => {
     const node = new LoneCore({ promised: LOW, decidedUpTo: 4 });
     node.hear(2, { kind: 'transferLeadership', ballot: LOW });
     node.sync();
@@ -78,7 +78,7 @@ describe('a new leader', () => {
     expect(node.run(200, [2, 3], { decidedUpTo: 4 }).written).toEqual(['barrier']);
   });
 
-  it('proposes no barrier after a stop entry', () => {
+  it("proposes no barrier entry to void older leaders' leftovers after an entry that ends the current configuration", () => {
     const node = new LoneCore({ accepted: [entry(1, LOW, voters(3, 2))] }).lead();
     node.propose(1);
     node.sync();
@@ -86,8 +86,8 @@ describe('a new leader', () => {
   });
 });
 
-describe('a candidate', () => {
-  it('replaces older entries after a reported barrier, and keeps those before it', () => {
+describe("a candidate that knows of a barrier (the entry with which a new leader voids older leaders' leftover entries)", () => {
+  it('discards the entries of older ballots after the barrier, and keeps those before it', () => {
     const node = new LoneCore({ promised: MID, accepted: entries(1, 5, LOW) });
     expect(recovered(node, [barrier(2, MID), entry(3, MID, 'new')])).toEqual(['v1', 'barrier', 'new', '', '']);
   });
@@ -97,7 +97,7 @@ describe('a candidate', () => {
     expect(recovered(node)).toEqual(['barrier', 'v2', '']);
   });
 
-  it('replaces a leftover stop entry', () => {
+  it('discards a leftover entry that would end the current configuration', () => {
     const node = new LoneCore({ accepted: [barrier(1, MID), entry(2, LOW, voters(2, 2)), entry(3, LOW)] });
     expect(recovered(node)).toEqual(['barrier', '', '']);
   });
@@ -116,14 +116,14 @@ describe('a candidate', () => {
     expect(recovered(installed)).toEqual(['']);
   });
 
-  it("is not misled by a lower barrier after a higher one, or by an earlier generation's", () => {
+  it('is not misled by a lower barrier after a higher one, or by one from before a disaster recovery', () => {
     const node = withLeftovers({ barrier: { generationKey: 0, ballot: MID } });
     node.catchUp(3, [barrier(3, LOW, MID)]);
     expect(recovered(node)).toEqual(['']);
     expect(recovered(withLeftovers({ barrier: { generationKey: 5, ballot: HIGH } }))).toEqual(['v3', 'v4']);
   });
 
-  it('campaigns above a barrier that it knows only from a snapshot', () => {
+  it('campaigns with a ballot above that of a barrier that it knows only from a snapshot', () => {
     const node = withLeftovers({ barrier: { generationKey: 0, ballot: HIGH } });
     expect(node.campaign().ballot).toBe(ballotOf(10, 1));
   });

@@ -8,8 +8,8 @@ const candidate = (...[state, options]: ConstructorParameters<typeof LoneCore>) 
   new LoneCore({ promised: HIGH, ...state }, options).campaign();
 const MORE = { last: false, page: MORE_PROMISE_PAGES_MARKER };
 
-describe('a candidate', () => {
-  it('asks the other voters from its first undecided slot, once its new ballot is durable', () => {
+describe('a candidate for leadership', () => {
+  it('sends the other voters a prepare from its first undecided slot, once its new ballot is synced to disk', () => {
     const node = new LoneCore({ promised: MID, decidedUpTo: 4 });
     const effects = node.hear(3, { kind: 'transferLeadership', ballot: MID });
     const prepare = { ballot: ballotOf(3, 1), fromSlot: 5, configId: 1, afterDurable: 1 };
@@ -28,7 +28,7 @@ describe('a candidate', () => {
     expect(node.status.role).toBe('leader');
   });
 
-  it('counts each voter once, and only complete reports for its own ballot', () => {
+  it('counts each voter once, and only complete promises for its own ballot', () => {
     const node = candidate({}, FIVE);
     for (const member of [2, 2, 9]) node.promise(member);
     for (const ballot of [node.ballot - 1024, node.ballot + 1024]) node.promise(3, { ballot });
@@ -37,7 +37,7 @@ describe('a candidate', () => {
     expect(node.promise(5).events).toContainEqual({ kind: 'becameLeader', ballot: node.ballot, fromSlot: 1 });
   });
 
-  it('needs a phase 1 quorum, although fewer voters can choose', () => {
+  it('needs a phase 1 quorum to lead, even if the phase 2 quorum is smaller', () => {
     const node = candidate({}, { configuration: { ...voters(3), quorumSizes: { phase1: 3, phase2: 1 } } });
     node.promise(2);
     expect(node.status.role).toBe('candidate');
@@ -74,7 +74,7 @@ describe('a candidate', () => {
     [2, []],
     [1, ['v2', 'barrier']],
     [3, ['v2', 'barrier']],
-  ] as const)('after a stop entry for configuration %i proposes %j', ([configId, rest]) => {
+  ] as const)('that recovers a switch to configuration %i proposes after it %j', ([configId, rest]) => {
     const reported = [entry(1, LOW, voters(3, configId)), entry(2, LOW)];
     expect(candidate().promise(2, { entries: reported }).written.slice(1)).toEqual(rest);
   });
@@ -89,12 +89,12 @@ describe('a candidate', () => {
     expect(node.status.role).toBe('leader');
   });
 
-  it('learns only those entries of a promise that the acceptor has decided', () => {
+  it('treats as decided only those entries of a promise that the promising acceptor knows to be decided', () => {
     expect(candidate().promise(2, { entries: entries(1, 3, LOW), decidedUpTo: 2 }).delivered).toEqual(['v1', 'v2']);
   });
 });
 
-describe('a promise that arrives in pages', () => {
+describe('a promise that reaches a candidate in several pages', () => {
   const page = (slot: number) => ({ fromSlot: slot, entries: [entry(slot, LOW)], last: slot === 3, page: slot - 1 });
 
   it.for([[[2, 3]], [[1, 3]], [[2, 1, 3]], [[1, 1, 3]]])('is incomplete after the pages %j', ([slots = []]) => {
@@ -127,7 +127,7 @@ describe('a promise that arrives in pages', () => {
     expect(node.status.role).toBe('candidate');
   });
 
-  it('is continued on request, once, and requested again after four heartbeats', () => {
+  it('has its further pages requested once, and again only after four heartbeats without them', () => {
     const node = candidate();
     expect(node.promise(2, page(1)).sent('prepare')).toEqual([]);
     expect(node.promise(2, { ...page(2), ...MORE }).sent('prepare')).toMatchObject([{ to: 2, fromSlot: 3 }]);
@@ -168,13 +168,13 @@ describe('a promise that arrives in pages', () => {
   it.for([
     [2 ** 18, 0],
     [2 ** 18 + 1, 1],
-  ] as const)('with a gap of %i slots is rejected %i times', ([gap, count]) => {
+  ] as const)('with a gap of %i slots between entries is rejected %i times', ([gap, count]) => {
     const reported = [entry(7 + gap, LOW), entry(7 + 2 * gap, LOW)];
     expect(candidate().promise(2, { ...MORE, decidedUpTo: 7, entries: reported }).events).toHaveLength(count);
   });
 });
 
-describe('a slot that a disk has lost', () => {
+describe("a slot whose accepted value a voter's disk has lost", () => {
   it.for([
     { lost: MID, shown: LOW, role: 'candidate' },
     { lost: MID, shown: MID, role: 'leader' },
@@ -188,7 +188,7 @@ describe('a slot that a disk has lost', () => {
     expect([damaged.status.role, intact.status.role]).toEqual([role, role]);
   });
 
-  it('blocks the election while the voters that lost it and the silent voters form a quorum', () => {
+  it('blocks the election while the voters that lost it and the voters that have not answered form a quorum', () => {
     const node = candidate({}, FIVE);
     for (const member of [2, 3]) node.promise(member, { faulty: [2, 4].map((slot) => ({ slot, ballot: LOW })) });
     node.promise(4);

@@ -30,8 +30,8 @@ function boast(decidedUpTo: number) {
   return { kind: 'heartbeat', sequence: 1, promised: 0, configId: 1, decidedUpTo, health, ...view } as const;
 }
 
-describe('an accept far ahead of the decided slots', () => {
-  it('is ignored beyond four times the limit of undecided slots', () => {
+describe('an accept message for a slot far ahead of the decided slots', () => {
+  it('is ignored if it is ahead by more than four times the limit on undecided slots', () => {
     const { cluster, leader, others } = led();
     const [follower] = others;
     const { leaderBallot: ballot } = cluster.status(leader);
@@ -45,7 +45,7 @@ describe('an accept far ahead of the decided slots', () => {
     expect(accept(4 * MAX_UNDECIDED_SLOTS)).toBe(4 * MAX_UNDECIDED_SLOTS);
   });
 
-  it("is accepted only within a leader's window once the follower has too many undecided bytes", () => {
+  it('is accepted by a follower that holds too many undecided bytes only if it is within the number of slots that a leader may have in flight', () => {
     const { cluster, leader, others } = led({ maxUndecidedBytes: 5 });
     const [follower] = others;
     const { leaderBallot: ballot } = cluster.status(leader);
@@ -111,7 +111,7 @@ describe('the lag that a node reports', () => {
     return { cluster, leader, lagging, other };
   }
 
-  it('is based on the decided slot of its leader', () => {
+  it('is measured against the last slot that its leader has decided', () => {
     const { cluster, leader, lagging, other } = deaf();
     const { leaderBallot } = cluster.status(leader);
     const says = { ...boast(700), believedLeader: leader, leaderBallot, promised: leaderBallot };
@@ -121,7 +121,7 @@ describe('the lag that a node reports', () => {
     expect(cluster.status(lagging).behind).toContain('700 decided slots are missing from slot 1 on');
   });
 
-  it('is based on the highest slot that two peers have decided', () => {
+  it('is measured against the highest slot that two peers have decided', () => {
     const { cluster, leader, lagging, other } = deaf();
     cluster.stop(leader);
     cluster.stop(other);
@@ -137,7 +137,7 @@ describe('the lag that a node reports', () => {
   it.each([
     ['a member alone', [2]],
     ['strangers alone, however many', [8, 9, 10]],
-  ])('ignores the claim of %s', (_, boasters) => {
+  ])('ignores a high slot claimed by %s', (_, boasters) => {
     const cluster = new DiskCluster([1, 2, 3]);
     repeat(cluster, () => {
       for (const from of boasters) cluster.give(1, { kind: 'message', from, message: boast(1e12) });
@@ -145,7 +145,7 @@ describe('the lag that a node reports', () => {
     expect(cluster.status(1).behind).toBeNull();
   });
 
-  it('ignores a wrong claim that the peer has since corrected', () => {
+  it('ignores a wrong decided slot that a peer announced and has since corrected', () => {
     const cluster = new DiskCluster([1, 2, 3]);
     const say = (from: number, decidedUpTo: number) =>
       cluster.give(1, { kind: 'message', from, message: boast(decidedUpTo) });
@@ -164,7 +164,7 @@ describe('the lag that a node reports', () => {
 });
 
 describe('after a disk has lost acknowledged writes', () => {
-  it('a leader steps down if a follower counts more slots than were proposed', () => {
+  it('a leader steps down if a follower acknowledges more slots than the leader knows it has proposed', () => {
     const { cluster, leader, others } = led();
     const { leaderBallot: ballot, acceptedUpTo } = cluster.status(leader);
     const roleAfter = (upTo: number) => {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { DiskCluster } from '../programs/simulator/under-test/disk-cluster.ts';
 import { ELECTION_TIMEOUT_MS, HEARTBEAT_MS, TICK_MS } from '../programs/simulator/under-test/stepped-cluster.ts';
 
-describe('the core in a cluster', () => {
+describe('a cluster of Paxos nodes', () => {
   it('elects one leader, decides proposals from any member, and delivers them in the same order everywhere', () => {
     const cluster = new DiskCluster([1, 2, 3]);
     cluster.run(500);
@@ -34,7 +34,7 @@ describe('the core in a cluster', () => {
     }
   });
 
-  it('hands leadership to the target at once', () => {
+  it('hands leadership to the target of a leadership transfer at once', () => {
     const cluster = new DiskCluster([1, 2, 3]);
     cluster.run(500);
     const [leader] = cluster.leaders();
@@ -119,7 +119,7 @@ describe('a change of leader', () => {
     expect(cluster.delivered(dead)).toEqual(['asked while nobody led']);
   });
 
-  it('abandons a transfer after an election timeout if the target is unreachable', () => {
+  it('by transfer is abandoned after an election timeout if the target is unreachable', () => {
     const cluster = new DiskCluster([1, 2, 3]);
     cluster.run(1000);
     const leader = cluster.leaders()[0] as number;
@@ -136,7 +136,7 @@ describe('a change of leader', () => {
     expect(cluster.effects).toContainEqual({ member: leader, effect: { kind: 'event', event: failed } });
   });
 
-  it("does not happen because of a node's own stall", () => {
+  it('is not triggered by a node whose own process was paused', () => {
     const cluster = new DiskCluster([1, 2, 3]);
     cluster.run(1000);
     const leader = cluster.leader();

@@ -259,7 +259,7 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
     expect(core.status(504).decidedUpTo).toBe(1);
   });
 
-  it("yields only to a voter's nack, but learns of a later configuration from any node", () => {
+  it("gives up its ballot only for a voter's rejection, but learns of a later configuration from any node", () => {
     const nack = (ballot: number, configId = 1): PeerMessage => ({
       kind: 'nack',
       ballot,
@@ -286,7 +286,7 @@ describe('a proposer, by the sentences of Paxos Made Simple', () => {
     );
   });
 
-  it('does not count a promise of which a page is missing', () => {
+  it('does not count a promise that is sent in several pages while one page is missing', () => {
     const { core, ballot } = candidate();
     const message: PeerMessage = {
       kind: 'promise',
@@ -371,7 +371,7 @@ describe('client requests', () => {
     expect(refusedAt).toEqual([2000, 2000]);
   });
 
-  it('are refused as busy, not as leaderless, if the local leader has no room for them', () => {
+  it('are refused as busy, not as leaderless, if the node is the leader and its proposal queue is full', () => {
     const core = new PaxosCore(
       { ...OPTIONS, configuration: firstConfiguration([exampleMember(1)]), maxUndecidedSlots: 1 },
       null,

@@ -26,7 +26,7 @@ function setUp() {
   return { ...parts, election, waitMs };
 }
 
-describe('the wait before a campaign', () => {
+describe('the time that a node waits before it campaigns for leadership', () => {
   it.for([
     [{}, 10],
     [{ isBehind: true }, 90],
@@ -35,7 +35,7 @@ describe('the wait before a campaign', () => {
     expect(setUp().waitMs(state)).toBe(ms);
   });
 
-  it('does not end without a quorum, or while a voter follows another leader', () => {
+  it('does not end while the node reaches no quorum, or while a voter follows another leader', () => {
     expect([3, 1].map((believedLeader) => setUp().waitMs({}, { believedLeader }))).toEqual([undefined, 10]);
     const { election, out, waitMs } = setUp();
     election.failed();
@@ -44,7 +44,7 @@ describe('the wait before a campaign', () => {
     expect(waitMs()).toBe(10);
   });
 
-  it('doubles with up to four failures, and allows for long reports and its own stalls', () => {
+  it("doubles with each of up to four failed campaigns, and is extended for long promises and for pauses of the node's own process", () => {
     const { election, waitMs } = setUp();
     election.failedBehind();
     expect(waitMs()).toBe(625);
@@ -95,7 +95,7 @@ describe('the wait before a campaign', () => {
   );
 });
 
-it('gives a campaign more time for the slowest sync since the last leader, up to a limit', () => {
+it("an election campaign's timeout is extended by the slowest disk sync since the last leader, up to a limit", () => {
   const { election, connect } = setUp();
   for (const syncMs of [100, 10]) election.allowForDisks(syncMs);
   expect(election).toMatchObject({ campaignTimeoutMs: 500, extraPatienceMs: 400 });
@@ -107,7 +107,7 @@ it('gives a campaign more time for the slowest sync since the last leader, up to
 });
 
 describe('a follower', () => {
-  it('trusts its leader for one timeout, excluding its own stalls, unless it has promised a higher ballot', () => {
+  it('trusts a silent leader for one timeout, not counting pauses of its own process, unless it has promised a higher ballot', () => {
     const { election, out } = setUp();
     expect([LOW, LOW, MID].map((ballot) => election.follow(2, ballot))).toEqual([true, false, true]);
     expect([election.isContent(MID), election.isContent(HIGH)]).toEqual([true, false]);
@@ -123,7 +123,7 @@ describe('a follower', () => {
     ]);
   });
 
-  it('waits little more than a heartbeat after the connection to its leader breaks', () => {
+  it('waits little more than a heartbeat before it gives up on a leader whose connection has broken', () => {
     const { election, out, peers, hear } = setUp();
     peers.roundMs = 80;
     election.follow(2, LOW);
@@ -142,7 +142,7 @@ describe('a follower', () => {
     }
   });
 
-  it('forwards requests to its leader, else to a peer that leads, else through each relay in turn', () => {
+  it('forwards requests to its leader, else to a peer that claims to lead, else in turn through each peer that can relay them', () => {
     const { election, connect, hear } = setUp();
     const routes = () => [0, 1].map((attempt) => election.route(0, attempt));
     hear(2, { believedLeader: 2 });

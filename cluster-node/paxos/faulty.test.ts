@@ -30,7 +30,7 @@ function started(states: Record<number, Partial<RecoveredPaxosState>>, running: 
 const CHOSEN = entry(1, 2051, 'chosen');
 
 describe('a slot whose accepted value the disk lost', () => {
-  it('is reported with every promise, and never as empty', () => {
+  it('is reported as lost in every promise, and never as empty', () => {
     const cluster = started({ 1: { faulty: [{ slot: 3, ballot: 1026 }] }, 2: {}, 3: {} }, [1]);
     const prepare = { kind: 'prepare', ballot: 4098, configId: 1, fromSlot: 5 } as const;
     cluster.give(1, { kind: 'message', from: 2, message: prepare });
@@ -39,7 +39,7 @@ describe('a slot whose accepted value the disk lost', () => {
     ]);
   });
 
-  it('is reported with the promised ballot if its own ballot is unknown', () => {
+  it('is reported as lost under the promised ballot if the ballot of the lost value is unknown', () => {
     const cluster = started({ 1: { faulty: [{ slot: 3, ballot: null }] }, 2: {}, 3: {} }, [1]);
     const prepare = { kind: 'prepare', ballot: 4098, configId: 1, fromSlot: 1 } as const;
     cluster.give(1, { kind: 'message', from: 2, message: prepare });
@@ -80,7 +80,7 @@ describe('a slot whose accepted value the disk lost', () => {
     expect(hidden.leaders()).toEqual([]);
   });
 
-  it('does not block an even number of voters if too few have lost it to have chosen a value', () => {
+  it('does not block an election among an even number of voters if too few have lost it to have chosen a value', () => {
     const faulty = [{ slot: 1, ballot: null }];
     const older = { accepted: [entry(1, 1026, 'older')] };
     const two = started({ 1: { faulty }, 2: older }, [1, 2]);
@@ -139,7 +139,7 @@ describe('a slot whose accepted value the disk lost', () => {
   });
 });
 
-describe('a learner', () => {
+describe('a node that fetches decided entries from its peers', () => {
   it('does not immediately repeat a request to a peer that had no entries', () => {
     const cluster = started({ 1: {}, 2: {}, 3: {} }, [1]);
     const give = (message: PeerMessage) => cluster.give(1, { kind: 'message', from: 3, message });

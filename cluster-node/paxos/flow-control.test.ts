@@ -23,7 +23,7 @@ it.for([
   },
 );
 
-it('a send window is resized only if it was at least half full, and is halved after a loss', () => {
+it('the window of unacknowledged data sent to a peer is resized only if it was at least half full, and is halved after a lost message', () => {
   const window = new SendWindow(LIMITS);
   for (const [bytes, atMs, tookMs, room] of [
     [8191, 0, 0, 16_384],

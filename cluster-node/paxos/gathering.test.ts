@@ -23,7 +23,7 @@ test('proposals that arrive together are sent in one batch', () => {
   expect([propose(1, true), propose(2, true), propose(3, false)]).toEqual([[], [], [3, 3]]);
 });
 
-test('a batch is sent even if its last proposal is refused', () => {
+test('a leader sends a batch of proposals even if it refuses the last proposal that arrived with them', () => {
   const propose = idleLeader();
   for (const sequence of [1, 2, 3]) propose(sequence, true);
   expect(propose(4, false)).toEqual([3, 3]);
@@ -33,7 +33,7 @@ test.each([
   ['small values for near followers wait for the decision', 3, 1, [1, 2]],
   ['distant followers get overlapping batches', 0, 1, [1, 1, 1]],
   ['large values do not wait', 3, 40_000, [1, 1, 1]],
-])('batching depends on distance and size: %s', (_, nearMs, bytes, batches) => {
+])('a leader batches proposals by follower latency and value size: %s', (_, nearMs, bytes, batches) => {
   const cluster = new DiskCluster([1, 2, 3], { nearMs, maxBatchBytes: 1e6 });
   cluster.run(1000);
   const leader = cluster.establish();

@@ -13,11 +13,11 @@ function led(): { cluster: DiskCluster; leader: number; others: [number, number]
 
 const events = (cluster: DiskCluster, member: number) => cluster.effectsOf(member, 'event').map(({ event }) => event);
 
-describe('an impaired leader', () => {
+describe('a leader with a slow or full disk or an overloaded event loop', () => {
   it.each([
     ['slowDisk', { ...WELL, syncMs: 60 }],
     ['slowLoop', { ...WELL, loopLagMs: 300 }],
-  ] as const)('transfers leadership to the best voter after a lasting %s', (reason, health) => {
+  ] as const)('transfers leadership to the healthiest voter after a lasting %s', (reason, health) => {
     const { cluster, leader, others } = led();
     const [worse, best] = others;
     cluster.give(worse, { kind: 'health', health: { ...WELL, syncMs: 3 } });
@@ -93,7 +93,7 @@ describe('an impaired leader', () => {
     expect(cluster.leader()).toBe(leader);
   });
 
-  it('does not keep moving leadership if each new leader becomes impaired', () => {
+  it('does not cause endless leadership transfers if each new leader becomes slow too', () => {
     const { cluster } = led();
     let changes = 0;
     for (let round = 0; round < 10; round++) {
@@ -109,7 +109,7 @@ describe('an impaired leader', () => {
   });
 });
 
-describe('an impaired member', () => {
+describe('a member with a slow or full disk or an overloaded event loop', () => {
   it('lets a healthy member win the election', () => {
     for (const impaired of [1, 2, 3]) {
       const cluster = new DiskCluster([1, 2, 3]);

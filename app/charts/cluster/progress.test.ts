@@ -23,7 +23,7 @@ function progress(a: (second: number) => number, b: (second: number) => number |
   };
 }
 
-it('the progress chart shows no lag between nodes that were only sampled at different times', () => {
+it("the chart of the nodes' log positions shows no lag between nodes that were only sampled at different times", () => {
   expect(
     progress(
       (at) => at * 100,
@@ -32,7 +32,7 @@ it('the progress chart shows no lag between nodes that were only sampled at diff
   ).toEqual({ last: [2900, 2900], notes: [] });
 });
 
-it('the progress chart marks a node that is 50 slots behind in a log of a million', () => {
+it("the chart of the nodes' log positions marks a node that is 50 slots behind in a log of a million", () => {
   expect(
     progress(
       () => 1e6,
@@ -41,7 +41,7 @@ it('the progress chart marks a node that is 50 slots behind in a log of a millio
   ).toEqual(['0 b: 50 slots behind']);
 });
 
-it('the progress chart marks a steady lag of less than two seconds', () => {
+it("the chart of the nodes' log positions marks a node that steadily lags by less than two seconds", () => {
   expect(
     progress(
       (at) => 1e6 + at * 30,
@@ -50,12 +50,12 @@ it('the progress chart marks a steady lag of less than two seconds', () => {
   ).toEqual(['5 b: 50 slots behind']);
 });
 
-it('the progress chart keeps one lag span across a second in which only the lagging node reports', () => {
+it("the chart of the nodes' log positions marks a lag as one period, even across a second in which only the lagging node reports", () => {
   const ahead = (at: number) => (at === 20 ? null : 100);
   expect(progress(() => 50, ahead).notes).toEqual(['0 a: 50 slots behind']);
 });
 
-it('the progress chart dates a lag from when the node stopped advancing', () => {
+it("the chart of the nodes' log positions dates a node's lag from when the node stopped advancing", () => {
   expect(
     progress(
       (at) => at,
@@ -64,7 +64,7 @@ it('the progress chart dates a lag from when the node stopped advancing', () => 
   ).toEqual(['11 b: up to 10 slots behind']);
 });
 
-it('the progress chart reports neither a restore nor a node without samples as lag', () => {
+it("the chart of the nodes' log positions marks neither a restore from a backup nor a node without samples as lag", () => {
   expect(
     progress(
       (at) => at % 20,
@@ -79,7 +79,7 @@ it('the progress chart reports neither a restore nor a node without samples as l
   ).toEqual(['10 b: no samples']);
 });
 
-it('a host that has had two members gets one chart line, in the colour of the member at each time', () => {
+it('a host that ran two cluster members in turn gets one line in a chart, coloured like the member that it ran at each time', () => {
   const members = [1, 4].map((memberSlot) => ({
     memberSlot,
     nodeId: `n-${memberSlot}`,
@@ -102,7 +102,7 @@ it('a host that has had two members gets one chart line, in the colour of the me
   ]);
 });
 
-it('the progress chart names all nodes that lack samples at the same time in one span', () => {
+it("the chart of the nodes' log positions names all nodes that lack samples at the same time in one annotation", () => {
   const columns = {
     'a/decidedUpTo': '11.........11',
     'b/decidedUpTo': '111........11',

@@ -20,7 +20,7 @@ const entry: AuditEntry = auditEntrySchema.parse({
   ],
 });
 
-it('the audit CSV quotes cells where needed, and escapes spreadsheet formulas', () => {
+it("the audit log's CSV export quotes cells where needed, and escapes spreadsheet formulas", () => {
   expect(auditCsv([entry]).split('\r\n')).toEqual([
     '\ufeffstartedAt,endedAt,who,what,kind,cluster,host,result,outcome,why,operationId,commands',
     `1970-01-01T00:00:00.000Z,,ops@laptop,"Restart orders, ""gently""",clusterRestart,orders,,unknown,,"'=HYPERLINK(""x"")",o-ab12cd34,"db1: a\ndb2: b"`,
@@ -36,6 +36,6 @@ it.each(['x;=1+1', 'x; +1', 'x;"=1"', 'x\t@a', 'x\n-1', '\t=1'])(
   },
 );
 
-it('the audit JSON has ISO dates, and null for an unknown end time', () => {
+it("the audit log's JSON export has ISO dates, and null for an unknown end time", () => {
   expect(JSON.parse(auditJson([entry]))).toMatchObject([{ startedAt: '1970-01-01T00:00:00.000Z', endedAt: null }]);
 });

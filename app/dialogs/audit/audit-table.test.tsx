@@ -17,12 +17,12 @@ const entry = {
   commands: [],
 } as unknown as AuditEntry;
 
-it("an audit entry keeps the line breaks of a node's log, in its row and in its details", () => {
+it("an audit log entry that quotes a node's log keeps the line breaks, in its table row and in its details", () => {
   const kept = /whitespace-pre-line[^>]*>did not start\n/;
   expect(renderToStaticMarkup(<AuditTable entries={[entry]} />)).toMatch(kept);
   expect(renderToStaticMarkup(<AuditDetails entry={entry} />)).toMatch(kept);
 });
 
-it("an audit entry's details align a step's name with the first line of its text", () => {
+it("the details of an audit log entry align the name of an operation's step with the first line of the step's text", () => {
   expect(renderToStaticMarkup(<AuditDetails entry={entry} />)).toMatch(/inline-flex[^>]*align-top/);
 });

@@ -9,19 +9,19 @@ function buttonsFor(remedies: readonly Remedy[], also: object = {}): string[] {
   return recommendedActionFor(cluster as unknown as ClusterView).actions.map(({ label }) => label);
 }
 
-it('the recommended action starts all stopped nodes with one button', () => {
+it('the advice for an outage offers one button that starts all stopped nodes', () => {
   const start = (node: string): Remedy => ({ kind: 'startNode', node });
   expect(buttonsFor([start('node-2'), start('node-3')])).toEqual(['Start node-2 and node-3…']);
   expect(buttonsFor([{ kind: 'applyPlan' }, start('node-2')])).toEqual(['Review the plan…', 'Start node-2…']);
 });
 
-it.each(['stopped', 'alarm'])('a start button replaces the advice text only for a stopped node: %s', (kind) => {
+it.each(['stopped', 'alarm'])('outage advice is reduced to a start button only for a stopped node: %s', (kind) => {
   const wayOut = { nextStep: 'Advice.', remedies: [{ kind: 'startNode', node: 'node-1' }] };
   const cluster = { nodes: [], faults: [], health: {}, diagnoses: [{ kind }], wayOut } as unknown as ClusterView;
   expect(recommendedActionFor(cluster).nextStep).toBe(kind === 'stopped' ? null : 'Advice.');
 });
 
-it('the recommended action has one button to heal, however many faults there are', () => {
+it('the advice for an outage offers one button that removes all injected faults, however many there are', () => {
   const fault = { state: 'active' };
   expect(buttonsFor([{ kind: 'healFaults' }], { faults: [fault, fault] })).toEqual(['Heal everything…']);
 });
@@ -31,7 +31,7 @@ it.each(['applyPlan', 'addNode', 'destroyCluster'] as const)('an interrupted %s 
   expect(buttonsFor([], { change, wayOut: { isOfChange: true } })).toEqual(['Continue…', 'Abandon…']);
 });
 
-it('the button to keep a cluster names that cluster, and is omitted for an unknown host', () => {
+it('the advice for an interrupted cluster change has a button that names the cluster to keep, but no such button for an unknown host', () => {
   const change = {
     state: 'interrupted',
     remedies: [{ kind: 'keepCluster' }, { kind: 'keepClusterOnHost', host: 'x' }],
@@ -64,13 +64,13 @@ function inDrill(faults: readonly object[], diagnoses: readonly object[], level 
   return { cause, nextStep, buttons: actions.map(({ label }) => label) };
 }
 
-it("an outage that a drill's faults explain is blamed on the drill, with no repair button", () => {
+it('an outage that the faults injected by a failure drill explain is attributed to the drill, and gets no repair button', () => {
   const only = { cause: 'Drill alone is running, and has injected: node-1 cut off.', buttons: [] };
   expect(inDrill([isolation], [cutOff])).toMatchObject(only);
   expect(inDrill([{ ...isolation, disables: 'process' }], [failed])).toMatchObject(only);
 });
 
-it('a real failure during a drill is shown first, with its advice and its button', () => {
+it("a real failure during a failure drill is shown before the drill's injected faults, with its advice and its repair button", () => {
   expect(inDrill([isolation], [failed, cutOff])).toEqual({
     cause: 'node-2 has failed. Drill alone is running, and has injected: node-1 cut off.',
     nextStep: 'Start it.',
@@ -78,18 +78,18 @@ it('a real failure during a drill is shown first, with its advice and its button
   });
 });
 
-it('the advice is to stop the drill first if its fault and a real failure together stop writes', () => {
+it('the console advises stopping a failure drill first if its injected fault and a real failure together stop writes', () => {
   expect(inDrill([isolation], [failed, cutOff], 'bad')).toMatchObject({
     nextStep: 'Stop the drill first, to heal its faults. Start it.',
     buttons: ['Start node-2…'],
   });
 });
 
-it.each([undefined, 'o-another1'])('a fault from outside the running drill gets a heal button: %s', (operationId) => {
+it.each([undefined, 'o-another1'])('a fault that no running drill injected gets a Heal button: %s', (operationId) => {
   expect(inDrill([isolation, { ...isolation, operationId }], [cutOff]).buttons).toEqual(['Heal everything…']);
 });
 
-it('a drill that is already stopping is shown as such, with no advice to stop it', () => {
+it('the advice for an outage says that a failure drill is already stopping, instead of suggesting to stop it', () => {
   expect(inDrill([isolation], [failed, cutOff], 'bad', true)).toMatchObject({
     cause: 'node-2 has failed. Drill alone is stopping, and has injected: node-1 cut off.',
     nextStep: 'Start it.',

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { ClusterPlan } from '../../../electron/contract/changes/clusters.ts';
 import { PlanView } from './plan-view.tsx';
 
-it('a refused plan links to its remedies, except the remedy of reviewing the plan itself', () => {
+it('the view of a refused cluster configuration plan links to the pages that can fix it, but does not suggest reviewing the plan itself', () => {
   const plan: Partial<ClusterPlan> = {
     hash: null,
     hosts: [],
@@ -20,7 +20,7 @@ it('a refused plan links to its remedies, except the remedy of reviewing the pla
 });
 
 it.each([[[]], [['A port is in use.']]])(
-  "a plan shows the hint for a warning's remedy once, with the refusals %j",
+  'the view of a cluster configuration plan says only once how to fix a warning, with the refusals %j',
   (refusals) => {
     const plan: Partial<ClusterPlan> = {
       hash: null,

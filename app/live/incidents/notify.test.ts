@@ -6,7 +6,7 @@ afterEach(() => void vi.unstubAllGlobals());
 it.each([
   ['granted', true],
   ['default', false],
-])('without a stored preference and with the permission "%s", notifies: %s', (permission, notifies) => {
+])('by default, with the browser permission "%s", incident notifications are on: %s', (permission, notifies) => {
   vi.stubGlobal('window', globalThis);
   vi.stubGlobal('Notification', { permission });
   expect(areNotificationsEnabled()).toBe(notifies);

@@ -27,8 +27,8 @@ const saidOf = (part: Partial<HostVerdictInput>) => {
   return `${level}: ${answer} ${why}`;
 };
 
-describe('the summary of a host', () => {
-  it('names what was not checked', () => {
+describe('the health summary of a host', () => {
+  it('names the checks that could not be made', () => {
     expect(saidOf({})).toBe('ok: Healthy. No problems with disks, drives, memory, temperatures and clock.');
     const unknowns = ['temperature', 'arrays', 'drives'].map((subject) => ({ subject, why: 'it has no smartctl' }));
     expect(saidOf({ health: { ...healthy, unknowns } })).toBe(
@@ -36,7 +36,7 @@ describe('the summary of a host', () => {
     );
   });
 
-  it('shows the worst finding, and how many more there are', () => {
+  it('shows the worst problem, and how many more there are', () => {
     const reason = {
       level: 'bad',
       subject: 'drive /dev/sda',
@@ -52,7 +52,7 @@ describe('the summary of a host', () => {
     );
   });
 
-  it('never shows old data as healthy', () => {
+  it('never shows a host as healthy on the basis of stale data', () => {
     expect(saidOf({ engineReached: false })).toMatch(/^unknown: .*engine does not respond/);
     expect(saidOf({ health: null })).toMatch(/^unknown: /);
     const gone = { ...reachable, state: 'unreachable' } as const;
@@ -65,7 +65,7 @@ describe('the summary of a host', () => {
     );
   });
 
-  it('reports a changed host key as critical', () => {
+  it('reports a changed SSH host key as critical', () => {
     const asks = { ...reachable, state: 'hostKeyChanged' } as const;
     expect(saidOf({ host: { name: 'db-1', reachability: asks, sampledAtUnixMs: null, lastKnown: null } })).toMatch(
       /^bad: .*key has changed/,

@@ -58,7 +58,7 @@ it.each([
   expect(titles(query)[0]).toBe(title);
 });
 
-it('the palette lists only pages for an empty query, even if a node action was used last', () => {
+it('the command palette lists only pages for an empty query, even if an action on a node was used last', () => {
   const entries = paletteEntries({ clusters: [cluster], hosts: [host] }, () => offers);
   const first = fuzzySearch(entries, { query: '', recent: ['nodeRestart n-1'], limit: 15 });
   expect(first.map(({ kind }) => kind)).toEqual(Array(15).fill('go'));

@@ -28,7 +28,7 @@ beforeEach(() => {
     expect(admin.change(change)).toBe(true);
 });
 
-test('only root, the console and a permitted user may write, until authentication is disabled', () => {
+test('only root, the admin console and a user with permission may write a key, until authentication is disabled', () => {
   const refusals = () => ['root', CONSOLE_USER, 'ann', 'bob', '', undefined].map((user) => admin.refusal(put, user));
   const { permissionDenied, userEmpty } = authErrors;
   expect(refusals()).toEqual([null, null, null, permissionDenied, userEmpty, userEmpty]);
@@ -48,7 +48,7 @@ test.for([
   expect(admin.refusal(put, 'ann')).toBe(authErrors.permissionDenied);
 });
 
-test('a new role with the name of a deleted one is not granted to its users', () => {
+test('a new role with the name of a deleted one is not granted to the users of the deleted role', () => {
   admin.change({ verb: 'role delete', role: 'app' });
   admin.change({ verb: 'role add', role: 'app' });
   expect(admin.auth.users.get('ann')?.roles).toEqual([]);
@@ -67,7 +67,7 @@ test.for([
   [{ verb: 'user add', user: CONSOLE_USER, passwordHash: 'other' }, 'userExists'],
   [{ verb: 'user grant-role', user: 'ann', role: 'none' }, 'roleNotFound'],
   [{ verb: 'role add', role: 'app' }, 'roleExists'],
-] satisfies [AdminChange, keyof typeof authErrors][])('the invalid change %j changes nothing', ([change, error]) => {
+] satisfies [AdminChange, keyof typeof authErrors][])('the bad auth request %j changes nothing', ([change, error]) => {
   const before = admin.content();
   expect(admin.change(change)).toBe(authErrors[error]);
   expect(admin.content()).toEqual(before);
@@ -86,7 +86,7 @@ test('setting a password has no effect on a user that was created without one', 
   expect(admin.auth.users.get('bob')?.passwordHash).toBeNull();
 });
 
-test('a node may compact without a user, but a user needs root to compact', () => {
+test("with authentication enabled, a node's own compaction needs no user, but a user needs the root role to compact", () => {
   const compact: KvOperation = { kind: 'compact', request: { revision: 1n, physical: false } };
   const refusals = [undefined, 'root', 'ann'].map((user) => admin.refusal(compact, user));
   expect(refusals).toEqual([null, null, authErrors.permissionDenied]);
@@ -95,7 +95,7 @@ test('a node may compact without a user, but a user needs root to compact', () =
 test.for([
   [AlarmType.NOSPACE, [etcdErrors.noSpace, null]],
   [AlarmType.CORRUPT, [etcdErrors.corrupt, etcdErrors.corrupt]],
-] as const)('alarm %i refuses its operations until it is disarmed', ([type, expected]) => {
+] as const)('etcd alarm %i refuses the operations it covers until it is disarmed', ([type, expected]) => {
   const alarm = { memberId: '1', type };
   const refusals = () => [put, deletion].map((operation) => admin.refusal(operation, 'root'));
   admin.change({ verb: 'alarm activate', alarm });

@@ -47,7 +47,7 @@ test('a write-only permission allows no reads, not even of the value that a writ
   expect(permitted(rightsOf(permit(Type.WRITE, 'a')))).toEqual(['put', 'delete', 'revoke the lease']);
 });
 
-test('reading and writing may come from one permission or from two, but not from one for another key', () => {
+test('the rights to read and write a key may come from one permission or from two, but not from a permission for another key', () => {
   expect(permitted(rightsOf(permit(Type.READWRITE, 'a')))).toEqual(Object.keys(calls));
   expect(permitted(rightsOf(permit(Type.READ, 'a'), permit(Type.WRITE, 'a', 'b')))).toEqual(Object.keys(calls));
   expect(permitted(rightsOf(permit(Type.READWRITE, 'b', '\0')))).toEqual([]);

@@ -69,7 +69,7 @@ function expectHistoryFrom(machine: KeyValueMachine, compactedUpTo: number): voi
     );
 }
 
-test.for([-1, ...revisions])('importing a database compacted at %i keeps each key live then or later', async (at) => {
+test.for([-1, ...revisions])('importing etcd data compacted at %i keeps each key live then or later', async (at) => {
   const machine = await imported(fileOf(history, { compactedUpTo: at }));
   expectHistoryFrom(machine, at);
   const content = machine.openContent();
@@ -77,18 +77,18 @@ test.for([-1, ...revisions])('importing a database compacted at %i keeps each ke
   content.view.close();
 });
 
-test('an import without history keeps the live keys with their versions and revisions', async () => {
+test('importing an etcd database without its history keeps the live keys with their versions and revisions', async () => {
   expectHistoryFrom(await imported(fileOf(history), false), LAST_REVISION);
 });
 
-test("an import keeps a revision that etcd's restore has raised, and creates no key for it", async () => {
+test("importing an etcd database keeps a revision that etcd's restore has bumped, and creates no key for it", async () => {
   const bumped = await imported(fileOf([...history, KeyValue.create()]));
   const compacted = await imported(fileOf(history, { compactedUpTo: 1000 }));
   expect([bumped.revision, compacted.revision]).toEqual([LAST_REVISION + 1, 1000]);
   for (const machine of [bumped, compacted]) expect(readAll(machine)).toEqual(pairsAt(LAST_REVISION));
 });
 
-test('an imported key keeps its lease, and has none if the lease is missing from the database', async () => {
+test('a key imported from an etcd database keeps its lease, and has none if the lease is missing from the database', async () => {
   const pairs = history.slice(0, 2).map((pair, at) => Object.assign({}, pair, { lease: LEASE + BigInt(at) }));
   const leases = [{ id: LEASE, ttl: 60 }];
   const machine = await imported(fileOf(pairs, { leases }));
@@ -96,7 +96,7 @@ test('an imported key keeps its lease, and has none if the lease is missing from
   expect(machine.openContent().leases).toMatchObject(leases);
 });
 
-test('an import keeps users and roles, and authentication stays enabled', async () => {
+test('importing an etcd database keeps users and roles, and authentication stays enabled', async () => {
   const users = [{ name: Buffer.from('root'), password: Buffer.from('hash'), roles: ['root'], options: undefined }];
   const roles = [
     {

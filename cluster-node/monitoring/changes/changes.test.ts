@@ -29,7 +29,7 @@ const startTableMonitor = () => new KernelTableMonitor(recorder, join(root, 'tab
 const untilKept = (entry: string) =>
   expect.poll(() => readFileSync(join(root, 'tables.json'), 'utf8')).toContain(entry);
 
-test("changed mounts and addresses are recorded, and those of logins, containers and IPv6's privacy are not", async () => {
+test("a node records changes to its host's mounts and IP addresses, except those of login sessions, containers and IPv6 privacy addresses", async () => {
   write('self/mountinfo', data('rw'));
   write('net/fib_trie', local('192.0.2.11'));
   write('net/if_inet6', '');
@@ -61,7 +61,7 @@ fe800000000000000000000000000001 03 40 20 80    veth0\n`,
   await untilKept('2001:db8::7');
 });
 
-test('mounts and addresses that changed while the node was down are recorded when it starts, except those that its sandbox hides', async () => {
+test('host mounts and IP addresses that changed while the node was down are recorded when it starts, except those that its systemd sandbox hides', async () => {
   write('self/mountinfo', `${data('rw')}42 25 0:52 / /home/ann/nas rw - nfs nas:/a rw\n`);
   write('net/fib_trie', local('192.0.2.11'));
   startTableMonitor().poll(0);
@@ -78,7 +78,7 @@ test('mounts and addresses that changed while the node was down are recorded whe
   ]);
 });
 
-test('a drop-in in a new folder is recorded without a poll, and its removal by the next run', async () => {
+test("a systemd drop-in added to the node's unit in a new folder is recorded without polling, and its removal when the node next starts", async () => {
   const unit = { scope: 'user', name: 'synod-n-a.service', path: join(root, 'etc/user/synod-n-a.service') } as const;
   write('etc/user/synod-n-a.service', '[Service]');
   const start = async () => {
@@ -99,7 +99,7 @@ test('a drop-in in a new folder is recorded without a poll, and its removal by t
   expect(told.slice(1)).toEqual([`the drop-in ${path} was gone when the node started`]);
 });
 
-test("a drop-in's values are shown only if they are numbers or switches", () => {
+test('the record of a changed systemd drop-in shows the values of its settings only if they are numbers or booleans', () => {
   const text =
     '[Service]\nEnvironment=A=hunter2 \\\n# a comment\n  PIN=1234\nExecStart=/bin/a hunter2\nProtectHome = yes';
   expect(dropInChangeOf('/a.conf', text).text).toBe(
@@ -107,7 +107,7 @@ test("a drop-in's values are shown only if they are numbers or switches", () => 
   );
 });
 
-test("a batch of firewall events shows its blocking rule, and the tables of Synod's faults are no change", () => {
+test("a batch of nftables events is recorded as one firewall change that quotes the blocking rule, and Synod's own fault injection rules are ignored", () => {
   const lines = [
     'add table ip filter',
     'add chain ip filter INPUT { type filter hook input priority filter; policy accept; }',
@@ -120,13 +120,13 @@ test("a batch of firewall events shows its blocking rule, and the tables of Syno
   expect(firewallChangeOf(['add rule inet synod_n-aaaaaaaa_f-1 path0 drop', ...lines.slice(-1)])).toBeNull();
 });
 
-test("a firewall rule that is cut off within its comment shows none of the comment's words", () => {
+test("the record of a firewall rule whose text is truncated within its comment shows none of the comment's words", () => {
   expect(firewallChangeOf(['add rule ip filter INPUT drop comment "the PIN is 12'])?.text).toBe(
     'the firewall was changed: add rule ip filter INPUT drop',
   );
 });
 
-test("a mount that only the node's sandbox has made read-only is no change at the next start", async () => {
+test("a mount that only the node's systemd sandbox has made read-only is not recorded as a host change at the next start", async () => {
   write('self/mountinfo', data('rw'));
   startTableMonitor().poll(0);
   await untilKept('/srv/data');

@@ -40,7 +40,7 @@ async function restartedAfter(hours: number, compaction?: AutoCompaction, record
   return watch;
 }
 
-test('the growth monitor warns right after a restart, unless the quota was raised', async () => {
+test('the warning that the storage quota will soon be reached returns right after a node restart, unless the quota was raised', async () => {
   expect((await restartedAfter(48)).take(sampleAt(48), 1000)).toMatchObject({
     quota: { bytesPerDay: 240, fullInMs: 152 * HOUR_MS },
     disk: { bytesPerDay: 480, fullInMs: 202 * HOUR_MS },
@@ -48,7 +48,7 @@ test('the growth monitor warns right after a restart, unless the quota was raise
   expect((await restartedAfter(48)).take({ ...sampleAt(48), quotaBytes: 9000 }, 1000)?.quota).toBeUndefined();
 });
 
-test('the growth monitor combines the samples of the current run with those of earlier runs', async () => {
+test("the forecast of storage growth combines the samples since the node's start with those from before its restarts", async () => {
   const watch = await restartedAfter(20);
   const found = Array.from({ length: 20 }, (_, hour) => watch.take(sampleAt(21 + hour), hour * HOUR_MS)?.quota);
   expect([found[10], found[19]?.bytesPerDay]).toEqual([undefined, 240]);
@@ -66,7 +66,7 @@ test.for<[AutoCompaction, boolean]>([
 test.each([
   [0, undefined],
   [30, 720],
-])('beside accumulating backups, %i other bytes an hour give a daily growth of %s', async (otherBytes, bytesPerDay) => {
+])('a disk forecast ignores backups: %i other bytes an hour give %s a day', async (otherBytes, bytesPerDay) => {
   const withBackups = (hour: number) => {
     const deletableBackupBytes = 250 * Math.floor(hour / 6);
     const diskUsedRatio = (3000 + deletableBackupBytes + otherBytes * hour) / 10_000;
@@ -81,7 +81,7 @@ test.each([
   }
 });
 
-test('the growth warning lasts through an upgrade from a release that did not record backup sizes', async () => {
+test('the warning about storage growth lasts through an upgrade from a release that did not record backup sizes', async () => {
   const watch = await restartedAfter(48);
   const found = Array.from({ length: 12 }, (_, hour) =>
     watch.take({ ...sampleAt(49 + hour), deletableBackupBytes: 1000 }, hour * HOUR_MS),

@@ -28,7 +28,7 @@ test.for<[string, Curve, number?]>([
   ['noise near the limit', (day) => 800 + 80 * noise(day)],
   ['a daily wave', (day) => 600 + 200 * Math.sin(2 * Math.PI * day), 1],
   ['growth that takes months', (day) => 100 + 5 * day + tooth(day, 1, 100)],
-])('the growth forecast gives no warning for %s', ([, curve, from = 0]) => {
+])('the storage growth forecast gives no warning for %s', ([, curve, from = 0]) => {
   expect(daysFrom(from, 45).filter((day) => predictAt(day, curve))).toEqual([]);
 });
 
@@ -40,7 +40,7 @@ test.for<[string, Curve]>([
   ['growth on working days', (day) => 384 + 14 * workingDays(day)],
   ['a line with a spike and a gap', (day) => (day > 50 && day < 50.3 ? null : day === 47 ? 990 : 400 + 10 * day)],
   ['a leak that begins late', (day) => 250 + 50 * Math.max(0, day - 45)],
-])('%s that reaches the limit on day 60 gets one uninterrupted growth warning', ([, curve]) => {
+])('%s that fills the storage on day 60 gets one uninterrupted warning', ([, curve]) => {
   const days = daysFrom(30, 60);
   let isWarned = false;
   const warned = days.filter((day) => (isWarned = predictAt(day, curve, { isWarned }) !== undefined));
@@ -49,16 +49,16 @@ test.for<[string, Curve]>([
   expect(warned).toEqual(days.slice(-warned.length));
 });
 
-test('the growth forecast gives the rate and the time until full, also for a fast leak', () => {
+test('the storage growth forecast gives the rate and the time until the storage is full, also for a fast leak', () => {
   expect(predictAt(50, (day) => 400 + 10 * day)).toMatchObject({ bytesPerDay: 10, fullInMs: 10 * DAY_MS });
   expect(predictAt(0.5, (day) => 1000 * day)).toMatchObject({ bytesPerDay: 1000, fullInMs: DAY_MS / 2 });
 });
 
-test('the growth warning ends when a cleanup frees space', () => {
+test('the warning about storage growth ends when a cleanup frees space', () => {
   expect(predictAt(55.1, (day) => (day < 55 ? 400 + 10 * day : 300))).toBeUndefined();
 });
 
-test('history that builds up to its retention gets a warning only if it will not fit', () => {
+test("key history that grows until compaction's retention period is reached gets a storage warning only if it will not fit", () => {
   const week = { retentionDays: 7 };
   expect(daysFrom(0, 20).filter((day) => predictAt(day, (one) => 100 * Math.min(7, one), week))).toEqual([]);
   expect(predictAt(2, (day) => 200 * day, week)).toBeDefined();

@@ -79,7 +79,7 @@ class Host {
   }
 }
 
-it('the host monitor reports what needs no root while SMART reads hang, and omits unknown metrics', async () => {
+it('the host health monitor still reports the problems that it can see without root while SMART reads hang, and omits unknown metrics', async () => {
   const host = new Host();
   expect(await host.pass()).toEqual([]);
   expect(new Set(host.metrics.match(/part="\w+"/g))).toEqual(new Set(['part="space"']));
@@ -101,7 +101,7 @@ it('the host monitor reports what needs no root while SMART reads hang, and omit
   expect(host.metrics.match(/celsius\{.*/g)).toEqual(['celsius{sensor="sensor temp1"} 91']);
 });
 
-it('a drive whose error count rises is bad, also across a restart, until the rise is accepted', async () => {
+it('a drive whose SMART error count rises is reported as bad, also across a node restart, until an operator accepts the new count', async () => {
   const host = new Host();
   expect(await host.read(drive(1))).toEqual([WARN]);
   await expect.poll(() => readFileSync(join(host.root, 'drives.json'), 'utf8'), { timeout: 20_000 }).toContain('nvme0');
@@ -116,7 +116,7 @@ it('a drive whose error count rises is bad, also across a restart, until the ris
   expect(await host.read(drive(4))).toEqual([BAD]);
 });
 
-it('a bad drive stays bad while it sleeps, is silent or is gone, until a new drive replaces it', async () => {
+it('a drive reported as bad stays so while it sleeps, does not answer or is gone, until a new drive replaces it', async () => {
   const host = new Host();
   const other = drive(0, { serial: 'B', device: '/dev/nvme1' });
   await host.read(drive(0, { passed: false }), other);
@@ -127,7 +127,7 @@ it('a bad drive stays bad while it sleeps, is silent or is gone, until a new dri
   expect(await host.read(drive(0, { serial: 'C' }))).toEqual([]);
 });
 
-it('a healthy drive that vanishes is bad, unless smartctl is unavailable', async () => {
+it('a healthy drive that vanishes from the host is reported as bad, unless smartctl is unavailable', async () => {
   const host = new Host();
   expect(await host.read(drive(0))).toEqual([]);
   host.source = () => Promise.resolve({ found: [], unknown: 'no smartctl', atUnixMs: 1 });
@@ -151,7 +151,7 @@ it.each<Partial<Drive>>([
   expect([await host.read(), await host.read(volume)]).toEqual([[BAD], [BAD]]);
 });
 
-it('a listed drive is bad after two failed reads, and one that its array lost is not reported again', async () => {
+it('a drive that is still listed is reported as bad after two failed SMART reads, and one that its RAID array lost is not reported twice', async () => {
   const host = new Host();
   await host.read(drive(0));
   expect([await host.read(silent), await host.read(silent)]).toEqual([[], [BAD]]);
@@ -161,13 +161,13 @@ it('a listed drive is bad after two failed reads, and one that its array lost is
   expect(await host.read(drive(1))).toEqual([BAD]);
 });
 
-it('an array whose last disk has failed is reported as bad', async () => {
+it('a RAID array whose last disk has failed is reported as bad', async () => {
   const host = new Host();
   host.put('mdstat', 'md0 : broken raid1 sda1[0]\n      100 blocks [2/1] [U_]\n');
   expect(await host.pass()).toEqual(['bad array md0']);
 });
 
-it('accepting the drives clears the finding of a missing drive, but not of a failing drive', async () => {
+it("an operator's acceptance of the host's current drives clears the warning about a missing drive, but not about a failing drive", async () => {
   const host = new Host();
   await host.read(drive(0, { passed: false }));
   expect((await host.watch.acceptDrives({})).findings).toHaveLength(1);
@@ -175,7 +175,7 @@ it('accepting the drives clears the finding of a missing drive, but not of a fai
   expect((await host.watch.acceptDrives({})).findings).toEqual([]);
 });
 
-it('the host monitor reports overdue SMART readings, and keeps its earlier findings', async () => {
+it('the host health monitor reports overdue SMART readings, and keeps reporting the problems that it found earlier', async () => {
   const host = new Host();
   await host.read(drive(0, { passed: false }));
   await host.pass(34 * 60);
@@ -185,7 +185,7 @@ it('the host monitor reports overdue SMART readings, and keeps its earlier findi
   expect(host.metrics).not.toContain('synod_drive_passed');
 });
 
-it('a finding is recorded at once, each minute and at its end, even if baselines cannot be stored', async () => {
+it('a hardware problem is recorded when it appears, each minute and when it ends, even if the file of known drive states cannot be written', async () => {
   const host = new Host();
   host.watch = host.start(join(host.root, 'missing/drives.json'));
   for (const celsius of [30, 71, 72, 73, 61, 62, 63, 30]) await host.read(drive(0, { celsius }));

@@ -23,7 +23,7 @@ test.for(['/sys/fs/cgroup', '/sys/fs/cgroup/unified'])("a unit's cgroup pressure
   expect(memoryWaitTotalMs(host(0, 0))).toBe(7000);
 });
 
-test('no shortage is reported on a kernel without pressure information', () => {
+test('no CPU, memory or I/O shortage is reported on a kernel without pressure stall information', () => {
   const read = (path: string) => (path.startsWith('/proc/') ? '0::/\n' : '');
   expect([cgroupShortageOf(7, read), memoryWaitTotalMs(read)]).toEqual([undefined, null]);
 });

@@ -3,7 +3,7 @@ import { PrometheusExposition } from './exposition.ts';
 import { Histogram } from './histogram.ts';
 
 describe('a histogram', () => {
-  it('counts cumulatively, bounds included, and keeps the sum', () => {
+  it("counts cumulatively, includes a value equal to a bucket's bound in that bucket, and keeps the sum", () => {
     const histogram = new Histogram();
     for (const tookMs of [0.5, 1, 1.5, 9000]) histogram.record(tookMs);
     const { buckets, count, sumSeconds } = histogram.read();

@@ -26,7 +26,7 @@ function storeOf(folders: Record<string, number>) {
   return { put, remove, pass };
 }
 
-test('the deletion monitor reports a deleted range once, with its folder and author', () => {
+test('a mass deletion of a key range is reported once, with its key prefix and its author', () => {
   const { put, remove, pass } = storeOf({ 'config/db/': 20, 'config/web/': 20, 'other/': 260 });
   remove('other/1', { by: 'app' });
   remove('config/', { end: 'config0' });
@@ -37,7 +37,7 @@ test('the deletion monitor reports a deleted range once, with its folder and aut
   ]);
 });
 
-test("the deletion monitor reports key-by-key deletions as one, and omits a console's reason", () => {
+test('a mass deletion made key by key is reported as one event, without the reason that a console user gave', () => {
   const { remove, pass } = storeOf({ 'a/': 2000 });
   for (let second = 0; second < 15; second++) {
     for (let at = 0; at < 10; at++) remove(`a/${10 * second + at}`, { by: 'synod:console' });
@@ -48,7 +48,7 @@ test("the deletion monitor reports key-by-key deletions as one, and omits a cons
   ]);
 });
 
-test('the deletion monitor reports neither a few deleted keys nor short-lived locks', () => {
+test('neither a few deleted keys nor short-lived lock keys are reported as a mass deletion', () => {
   const { put, remove, pass } = storeOf({ 'a/': 1000, 'b/': 99 });
   for (let at = 0; at < 500; at++) {
     put('lock');
@@ -58,7 +58,7 @@ test('the deletion monitor reports neither a few deleted keys nor short-lived lo
   expect(pass(10)).toEqual([]);
 });
 
-test('the deletion monitor reports a huge deletion with a lower bound, without reading all of it', () => {
+test('a huge deletion is reported with a lower bound on the number of keys, without reading all of them', () => {
   const { remove, pass } = storeOf({ 'a/': 30_000 });
   remove('a/', { end: 'a0' });
   expect(pass(5)).toMatchObject([{ keys: 30_000, isAtLeast: true, stamp: { author: { certificate: 'script' } } }]);

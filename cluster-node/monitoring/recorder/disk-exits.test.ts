@@ -12,7 +12,7 @@ function newPath(): string {
   return diskErrorExitsPathOf(join(folder, 'born.json'));
 }
 
-test('the file of disk error exits keeps the newest twenty', async () => {
+test("the file that lists a node's exits due to disk errors keeps the newest twenty", async () => {
   const path = newPath();
   const earlier = Array.from({ length: 20 }, (_, at) => exitAt(at));
   writeFileSync(path, JSON.stringify(earlier));
@@ -20,7 +20,7 @@ test('the file of disk error exits keeps the newest twenty', async () => {
   expect(await readDiskErrorExits(path)).toEqual([...earlier.slice(1), exitAt(20)]);
 });
 
-test('a damaged file of disk error exits reads as empty, and is replaced', async () => {
+test("the file that lists a node's exits due to disk errors reads as empty if it is damaged, and is replaced", async () => {
   const path = newPath();
   writeFileSync(path, '[{"exitRea');
   expect(await readDiskErrorExits(path)).toEqual([]);
@@ -28,6 +28,6 @@ test('a damaged file of disk error exits reads as empty, and is replaced', async
   expect(await readDiskErrorExits(path)).toEqual([exitAt(1)]);
 });
 
-test('recording a disk error exit does not throw if the file cannot be written', () => {
+test("recording a node's exit due to a disk error does not throw if the file cannot be written", () => {
   expect(() => recordDiskErrorExit(join(newPath(), 'below'), exitAt(1))).not.toThrow();
 });

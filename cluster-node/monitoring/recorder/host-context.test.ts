@@ -18,14 +18,14 @@ async function recorded(seconds: number, figures: (second: number) => Partial<Un
   return events;
 }
 
-test('a lasting alarm is recorded each minute, and isolated bad seconds start no search for a culprit', async () => {
+test("a node's lasting alarm is recorded each minute, and isolated seconds of CPU shortage start no search for the process that caused them", async () => {
   expect(await recorded(70, (second) => ({ cpuWaitMs: second % 2 === 0 ? 900 : 0 }))).toEqual([
     '0 activated',
     '60 activated',
   ]);
 });
 
-test('during a shortage, the busiest process is looked up twice a minute, one resource at a time', async () => {
+test('while the host is short of CPU, disk or memory, the node looks up the busiest process twice a minute, one resource at a time', async () => {
   const events = await recorded(40, () => ({ cpuWaitMs: 900, longestSyncMs: 400 }));
   expect(events).toEqual(['0 activated', '1 cpu', '2 disk', '31 cpu', '32 disk']);
 });

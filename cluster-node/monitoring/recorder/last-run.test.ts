@@ -5,7 +5,7 @@ test.each([
   ['KILL', 2000],
   ['requested', 2000],
   ['1', undefined],
-])('an exit with the status %s dates the kill of a run that recorded no exit: %s ms ago', (status, existedMsAgo) => {
+])("the exit status %s from systemd dates a node's unlogged kill: %s ms ago", (status, existedMsAgo) => {
   const exits = [
     { atUnixMs: 58_000, status },
     { atUnixMs: 59_000, status: 'KILL' },
@@ -18,7 +18,7 @@ test.each([
   ['ABRT', 21_000, { way: 'failed', exitReason: 'fatalSignal' }],
   ['ABRT', 50_000, { way: 'killed', existedMsAgo: 10_000 }],
   ['HUP', 20_000, { way: 'killed', lastError: 'SIGHUP' }],
-])('after a last line at 20 s, the signal %s at %i ms ends a run as %j', (status, atUnixMs, end) => {
+])('a node that last logged at 20 s and got signal %s at %i ms ended as %j', (status, atUnixMs, end) => {
   const exits = [
     { atUnixMs: 19_000, status: '0' },
     { atUnixMs, status },

@@ -42,7 +42,7 @@ function busiest(resource: 'cpu' | 'disk' | 'memory', files: (share: number) => 
   return programsCausingShortage(resource, { root, ownPid: 1, wait });
 }
 
-test('the busiest processes are summed by name, listed instead of their unit, and exclude the node', async () => {
+test("a host's busiest processes are summed by name, are listed instead of their systemd unit, and exclude the node itself", async () => {
   const found = await busiest('cpu', (share) => ({
     ...process(1, 'node', 3 * share),
     ...process(2, 'a) b', 0.5 * share),
@@ -62,7 +62,7 @@ test('a node that cannot see other processes names the busiest other systemd uni
   expect(await busiest('disk', files)).toMatchObject([{ kind: 'unit', name: 'backup.service' }]);
 });
 
-test('the largest memory user is reported with its current size, and a small CPU user is not', async () => {
+test("the process that uses most of the host's memory is reported with its current size, and a process that uses little CPU is not reported", async () => {
   const held = { 'proc/2/status': 'RssAnon:\t 1048576 kB\n' };
   expect(await busiest('memory', () => ({ ...process(2, 'java', 0), ...held }))).toMatchObject([
     { amount: 1024 * MIB },
@@ -75,7 +75,7 @@ test.for([
   ['a copy', { calls: 15, passed: 15, devices: 100 }, [15]],
   ['a mapped file', { calls: 1, passed: 0, devices: 100 }, [15]],
   ['more than the devices took', { calls: 15, passed: 15, devices: 6 }, [6]],
-] as const)('a process dirtying 15 MiB/s is judged for %s', async ([, { calls, passed, devices }, mebibytes]) => {
+] as const)('the disk load of a process dirtying 15 MiB/s: %s', async ([, { calls, passed, devices }, mebibytes]) => {
   const found = await busiest('disk', (share) => {
     const total = (perSecond: number) => Math.round(perSecond * share * SECONDS);
     return {

@@ -19,15 +19,15 @@ test.for([
   { first: -500_000, second: -500_000 },
   { first: 0, second: 7_200_000 },
   { first: 0, second: -1e12 },
-])('recorded lines keep their true time across a reboot, with a clock ahead by %j', (aheadMs) => {
+])('recorded events keep their true time across a reboot, with a clock ahead by %j', (aheadMs) => {
   expect(secondsFromBoot(aheadMs)).toEqual([5, -20]);
 });
 
-test('a recorded line of an earlier boot is never dated after the next boot', () => {
+test('a metric or event that a node recorded before a reboot is never dated after that reboot', () => {
   expect(secondsFromBoot({ first: 500_000, second: 0 })).toEqual([5, 0]);
 });
 
-test('a step of the clock within an earlier boot does not shift its lines', () => {
+test('a step of the system clock before a reboot does not shift the times of the metrics and events recorded during that boot', () => {
   const timeOf = createTimeCorrector(now);
   expect(timeOf({ unixMs: BOOT - 20_000, bootId: 'first', uptimeMs: 900_000 })).toBe(BOOT - 20_000);
   expect(timeOf({ unixMs: BOOT + 400_000, bootId: 'first', uptimeMs: 890_000 })).toBe(BOOT - 30_000);

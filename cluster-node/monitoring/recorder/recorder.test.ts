@@ -63,7 +63,7 @@ async function record(seconds: number, figures: Partial<UntimedSample> = {}): Pr
   await recorder.written();
 }
 
-test('the recorder keeps the last hour by the second, and earlier times by ten seconds with peaks', async () => {
+test("a node's on-disk metrics history keeps the last hour by the second, and earlier times by ten seconds with their peaks", async () => {
   await record(1, { commitP99Ms: 900, writes: 1 });
   for (let batch = 0; batch < 70; batch++) await record(100, { writes: 2 });
   removeBlocks();
@@ -75,7 +75,7 @@ test('the recorder keeps the last hour by the second, and earlier times by ten s
   expect(tenBytes * 8640).toBeLessThan((maxFilesPerTrack.tens - 1) * RECORDER_FILE_BYTES);
 });
 
-test("a flood of events stays within the number and size of the recorder's event files", async () => {
+test("a node's on-disk event history stays within its limits on the number and size of files during a flood of events", async () => {
   const folder = recorderFolder(dataDir);
   const track = new RecorderTrackWriter(folder, 'events');
   for (let line = 0; line < 40; line++) {
@@ -89,7 +89,7 @@ test("a flood of events stays within the number and size of the recorder's event
   expect(Math.max(...sizes)).toBeLessThanOrEqual(RECORDER_FILE_BYTES);
 });
 
-test('the recorder buffers lines that it cannot write, and reports how many it had to drop', async () => {
+test('a node buffers the metrics and events that it cannot write to disk, and reports how many it had to drop', async () => {
   rmSync(recorderFolder(dataDir), { recursive: true });
   writeFileSync(recorderFolder(dataDir), 'in the way');
   await record(1000);
@@ -103,14 +103,14 @@ test('the recorder buffers lines that it cannot write, and reports how many it h
   expect(events.map(({ text }) => text)).toEqual([expect.stringContaining(`lost ${1002 - seconds} lines`)]);
 });
 
-test('a torn line in the flight record does not affect the other lines', async () => {
+test("a half-written line in a node's on-disk history of metrics and events does not affect the other lines", async () => {
   await record(2);
   appendFileSync(trackFilePath(recorderFolder(dataDir), 'seconds', 1), `\n[${now.unixMs},"first",7000,[1000,[1,\0\0\0`);
   await record(2);
   expect((await read()).samples).toHaveLength(4);
 });
 
-test('reading the flight record in pages returns every line once', async () => {
+test("reading a node's on-disk history of metrics and events in pages returns every line once", async () => {
   await record(50);
   const samples: unknown[] = [];
   for (let fromUnixMs: number | null = 0; fromUnixMs !== null;) {
@@ -122,14 +122,14 @@ test('reading the flight record in pages returns every line once', async () => {
   expect(samples).toEqual((await read()).samples);
 });
 
-test('lines from before a step of the clock are dated by the clock as it is now', async () => {
+test('metrics and events recorded before a step of the system clock are dated by the clock as it is now', async () => {
   await record(2);
   now = { ...now, unixMs: now.unixMs - 60_000 };
   await record(1);
   expect((await read()).samples.map(([atUnixMs]) => now.unixMs - atUnixMs)).toEqual([2000, 1000, 0]);
 });
 
-test("how a run ended is derived from its last lines, the boot ID and the kernel's OOM kill count", async () => {
+test("a node derives how its previous process ended from the last recorded lines, the boot ID and the kernel's OOM kill count", async () => {
   const route = async (at: RecorderTimestamp, oomKills = 7) =>
     (await readLastNodeRunEnd(dataDir, { now: at, oomKills }))?.way;
   await record(2);
@@ -150,7 +150,7 @@ test("how a run ended is derived from its last lines, the boot ID and the kernel
   });
 });
 
-test('a flood of changes is cut off with one note, and limits neither other kinds nor later changes', async () => {
+test('a node\'s event history cuts off a flood of firewall changes with a "too many changes" entry, and still records mount changes and later ones', async () => {
   for (let count = 0; count < 100; count++) recorder.change({ kind: 'firewall', text: `rule ${count}` });
   expect(recorder.change({ kind: 'mount', text: 'a mount' })).toBe(true);
   now = later(300_000);

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { RecorderSampler, type RecorderSamplerDeps } from './sampler.ts';
 import { RecorderSampleCounters } from './tally.ts';
 
-test('the sampler records how many writes failed, and describes the last reason', () => {
+test("a node's metric samples record how many client writes failed, and describe the reason for the last failure", () => {
   const tally = new RecorderSampleCounters();
   const recorder = { event: vi.fn(), sample: vi.fn(), traffic: vi.fn(), host: { take: () => ({}) } };
   const poll = () => ({ core: { peers: [] }, serving: { probes: [], refusal: null } });

@@ -75,14 +75,14 @@ async function detailedMinutes(request: Partial<FlightRecordRequest> = {}): Prom
   return [...new Set(seconds.map(({ atUnixMs }) => Math.floor((atUnixMs - 1 - START) / MINUTE)))];
 }
 
-test("the recorder's files take at most 128 MiB, and hold 13 months of hourly samples", () => {
+test("a node's on-disk history of metrics and events takes at most 128 MiB, and holds 13 months of hourly samples", () => {
   expect(
     Object.values(maxFilesPerTrack).reduce((sum, files) => sum + files * RECORDER_FILE_BYTES, 0),
   ).toBeLessThanOrEqual(2 ** 27);
   expect((maxFilesPerTrack.hours - 1) * RECORDER_FILE_BYTES).toBeGreaterThan(397 * 24 * 1200);
 });
 
-test('an hour with crashes and a reboot is one sample with all its counts and peaks', async () => {
+test("a node's metrics history condenses an hour with crashes and a reboot into one sample with all its counts and peaks", async () => {
   await record(1, { commitP99Ms: 900 });
   for (const bootId of ['first', 'second', 'second']) {
     await record(1004);
@@ -99,7 +99,7 @@ test('an hour with crashes and a reboot is one sample with all its counts and pe
   expect(await read()).toMatchObject([{ atUnixMs: START + HOUR, spanMs: 3_510_000, writes: 3510, commitP99Ms: 900 }]);
 });
 
-test('per-second samples are kept around the start and end of a lasting problem, but not of a spike', async () => {
+test("a node's metrics history retains per-second samples around the start and end of a lasting problem, but not around a short spike", async () => {
   await record(300);
   await record(1, { commitP99Ms: 900 });
   await record(329);
@@ -116,7 +116,7 @@ test('per-second samples are kept around the start and end of a lasting problem,
   expect(summarized).toEqual([]);
 });
 
-test('a problem that recurs for days does not displace the unexpired records of earlier problems', async () => {
+test("in a node's metrics history, a problem that recurs for days does not displace the unexpired detailed samples of earlier problems", async () => {
   const track = new RecorderTrackWriter(recorderFolder(dataDir), 'slowdowns');
   const fillFiles = async (count: number, eachMs: number) => {
     for (let file = 0; file < count; file++) {

@@ -12,7 +12,7 @@ it.each([
   ['viewer', 3_600_000, []],
   ['operator', 3_600_000, ['Back up now…']],
   ['operator', null, []],
-] as const)('the backup card shows a %s, with the interval %s, the buttons %j', async (role, everyMs, buttons) => {
+] as const)('a %s sees, at a backup interval of %s ms, the backup buttons %j', async (role, everyMs, buttons) => {
   await setPerson({ name: 'ann', role });
   const backups = { inEffect: [{ everyMs, nodes: ['node-1'] }] };
   const markup = renderToStaticMarkup(

@@ -32,12 +32,12 @@ it.each([
   ['probes:\n- name: a\n  every: ', 0, ['1 s']],
   ['abort:\n  ', 0, ['nodes down']],
   ['steps:\n  - slow links: leader # al', 0, []],
-])('the drill editor offers the right completions after %j', (before, typed, labels) => {
+])('the editor for failure drills offers the right completions after %j', (before, typed, labels) => {
   const found = offers(before);
   expect([found.typed, found.options.map(({ label }) => label)]).toEqual([typed, labels]);
 });
 
-it('the drill editor completes a step with its dash and its required settings', () => {
+it('the YAML editor for failure drills autocompletes a step with its list dash and its required settings', () => {
   expect(offers('steps:\n  ').options.map(({ template }) => template)).toEqual([
     '- slow links: #{leader}\n\tfor: #{60 s}',
     '- repeat: #{3}\n\tsteps:\n\t\t- #{}',

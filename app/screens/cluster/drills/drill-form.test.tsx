@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { DrillPreview } from '../../../../electron/contract/drills/drills.ts';
 import { DrillPreviewView } from './drill-form.tsx';
 
-it('says where to start the nodes that a drill needs', () => {
+it('the form for a failure drill says where in the console to start the stopped nodes that the drill needs', () => {
   const preview: Partial<DrillPreview> = {
     steps: [],
     expects: [],

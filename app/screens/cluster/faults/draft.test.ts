@@ -4,7 +4,7 @@ import { nextMatrixCell } from './link-matrix.tsx';
 
 const link = { from: 1, to: 2 };
 
-describe('the partition editor', () => {
+describe('the editor for injecting a network partition', () => {
   it('toggles a link in one direction or in both', () => {
     expect(cutLinksOf(toggleLink(emptyPartitionDraft, link, false))).toEqual([link]);
     const both = toggleLink(emptyPartitionDraft, link, true);
@@ -13,7 +13,7 @@ describe('the partition editor', () => {
     expect(cutLinksOf(toggleLink(both, link, false))).toEqual([{ from: 2, to: 1 }]);
   });
 
-  it('cuts a whole row of links, or reconnects it if it is already cut', () => {
+  it('cuts all links in a row of the node-to-node matrix, or reconnects them if they are already cut', () => {
     const row = [link, { from: 1, to: 3 }];
     const half = toggleLink(emptyPartitionDraft, link, false);
     const full = toggleAllLinks(half, row, false);
@@ -26,7 +26,7 @@ describe('the partition editor', () => {
   });
 });
 
-describe('arrow key navigation in the link matrix', () => {
+describe('arrow key navigation in the matrix of links between nodes', () => {
   it('skips the diagonal and stops at the edges', () => {
     expect(nextMatrixCell({ row: 0, column: 1 }, [1, 0], 3)).toEqual({ row: 2, column: 1 });
     expect(nextMatrixCell({ row: 0, column: 1 }, [0, -1], 3)).toEqual({ row: 0, column: 1 });

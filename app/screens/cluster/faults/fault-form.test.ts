@@ -7,7 +7,7 @@ function labelsFor(length: number): string[] {
   return partitionPresets({ nodes, leader: nodes[0] } as unknown as ClusterView).map(({ label }) => label);
 }
 
-it('the partition presets include only shapes that differ from isolating one node', () => {
+it('the form for injecting a network partition offers only presets that differ from isolating one node', () => {
   expect(labelsFor(1)).toEqual([]);
   expect(labelsFor(3)).toEqual(['Bridge', 'Chain', 'All links']);
   expect(labelsFor(5)).toEqual(['Leader in minority', 'Halves', 'Bridge', 'Ring', 'Chain', 'All links']);

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
 import { FaultList } from './fault-list.tsx';
 
-it('the fault list shows every fault that may be active, and collapses the older ended ones', () => {
+it('the list of injected faults shows every fault that may be active, and collapses the older ones that have ended', () => {
   const faults = ['unknown', 'healed', 'expired', 'healed', 'healed'].map((state, at) => ({
     faultId: `f-${at}`,
     state,

@@ -20,12 +20,12 @@ const halves = (members: number[], targets: number[]) => {
 };
 const keys = (links: { from: number; to: number }[]) => links.map(linkKey).sort();
 
-describe('partition shapes', () => {
+describe('the presets for injecting a network partition', () => {
   it('isolating a node cuts its links in both directions', () => {
     expect(keys(isolateMember(2, [1, 2, 3]))).toEqual(['1>2', '2>1', '2>3', '3>2']);
   });
 
-  it('cutting the links between two groups leaves exactly those groups connected', () => {
+  it('cutting the links between two groups of nodes leaves each group connected within itself', () => {
     expect(
       connectedGroups(
         five,
@@ -40,7 +40,7 @@ describe('partition shapes', () => {
     ]);
   });
 
-  it('splitting into halves puts the target in the smaller half', () => {
+  it('splitting the cluster into halves puts the selected node in the smaller half', () => {
     expect(connectedGroups(five, halves(five, [1]))).toEqual([
       [1, 5],
       [2, 3, 4],

@@ -20,7 +20,7 @@ it('the Paxos log view shows the log start, the first hole, and the applied and 
   expect(read(acceptor('a', 6981), acceptor('b', 0))['Applied on all nodes']).toBe('none');
 });
 
-it('the Paxos log view shows positions as unknown or as upper bounds if a node does not answer', () => {
+it('the Paxos log view shows cluster-wide slot positions as unknown or as upper bounds if a node does not answer', () => {
   expect(read(acceptor('a', 6981), acceptor('b', null))).toEqual({
     'Log start': '1',
     'First hole': 'unknown',

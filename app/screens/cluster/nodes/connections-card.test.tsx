@@ -9,7 +9,7 @@ const node = (memberSlot: number, peer: { memberSlot: number; heardMsAgo: number
     sample: { peers: [{ ...peer, roundTripMs: null }] },
   }) as unknown as NodeView;
 
-test('a link that is cut from node-1 to node-2 is marked in that direction only', () => {
+test("the table of a node's peer connections marks a link that is cut from node-1 to node-2 in that direction only", () => {
   const [first, second] = [node(1, { memberSlot: 2, heardMsAgo: 20 }), node(2, { memberSlot: 1, heardMsAgo: 9000 })];
   expect(peerLinkOf(first, second, true).text).toMatch(/^✕/);
   expect(peerLinkOf(second, first, true).text).toBe('connected');

@@ -9,7 +9,7 @@ import { LastIncidentLink, OpenIncidentLink } from './incident-links.tsx';
 
 vi.mock('../../../state/clock.ts', () => ({ useDerivedFromNow: (read: (now: number) => unknown) => read(9000) }));
 
-it('the status of a cluster without incidents mentions periods that were not searched for them', () => {
+it('the status page of a cluster without known incidents says so if some periods have not been searched for incidents', () => {
   const client = new QueryClient();
   client.setQueryData(engineCalls.incidents.unsearched.queryKey(), [
     { clusterId: 'c-00000001', fromUnixMs: 0, toUnixMs: 1, reason: 'unreadable', text: '' },
@@ -24,7 +24,7 @@ it('the status of a cluster without incidents mentions periods that were not sea
   expect(shown('c-00000002')).toBe('');
 });
 
-it('the status links to the incident that its headline describes, and to no other open one', () => {
+it("a cluster's status links to the incident that its headline describes, and to no other open incident", () => {
   const open = { clusterId: 'c-00000003', kind: 'nodeDown', beganAtUnixMs: 0, endedAtUnixMs: null };
   incidentsStore.set([
     { ...open, incidentId: 2, key: 'alarm/n-2' },

@@ -7,7 +7,7 @@ it.each([
   [['diagnosed'], ''],
   [['shop'], 'shop is limited to 5 requests per second; the limit expires in 1 h.'],
   [['shop', 'batch'], '2 client limits are active.'],
-])('the status band summarizes the limits on the clients %j, unless a diagnosis names them', (clients, note) => {
+])("a cluster's status sums up the rate limits on the clients %j, unless a diagnosis names them", (clients, note) => {
   const limits = clients.map((client) => ({ client, rate: 5, remainingMs: 3_600_000 }));
   const nodes = [{ sample: null }, { sample: { serving: { limits } } }];
   const diagnoses = [{ remedies: [{ kind: 'unlimitClient', client: 'diagnosed' }] }];

@@ -26,7 +26,7 @@ const states = (nodes: NodeView[], cuts: { from: number; to: number }[] = []) =>
   return Object.fromEntries(linkViews(cluster, [{ links: cuts }], true).map((link) => [linkKey(link), link.state]));
 };
 
-it('each direction of a link is shown as up, down, cut or unknown, as its receiver reports', () => {
+it('the topology view shows each direction of a link between nodes as up, down, cut or unknown, as the receiving node reports it', () => {
   const found = states([node(1, {}), node(2, { hears: [1] }), node(3, { isOld: true })], [{ from: 2, to: 1 }]);
   expect(found).toEqual({
     '1>2': 'up',
@@ -38,22 +38,22 @@ it('each direction of a link is shown as up, down, cut or unknown, as its receiv
   });
 });
 
-it('a link is down if its receiver hears nothing, despite an open connection and a round-trip time', () => {
+it('the topology view shows a link as down if the receiving node hears nothing, despite an open connection and a round-trip time', () => {
   const cluster = { nodes: [node(1, { hears: [] }), node(2, {})] } as unknown as ClusterView;
   expect(linkViews(cluster, [], true)[1]).toEqual({ from: 2, to: 1, state: 'down', roundTripMs: null });
 });
 
-it('the links of a stopped node are shown as stopped, not as cut', () => {
+it('the topology view shows the links of a stopped node as stopped, not as cut by a partition', () => {
   const found = states([node(1, { condition: 'stopped' }), node(2, {}), node(3, {})], [{ from: 1, to: 2 }]);
   expect([found['1>2'], found['3>1'], found['2>3']]).toEqual(['stopped', 'stopped', 'up']);
 });
 
-it('all links are shown as unknown while the engine does not answer', () => {
+it("the topology view shows all links between nodes as unknown while the console's backend does not answer", () => {
   const nodes = [node(1, { condition: 'stopped' }), node(2, {})];
   expect(linkViews({ nodes }, [], false).map(({ state }) => state)).toEqual(['unknown', 'unknown']);
 });
 
-it('the two directions of each link are combined into one pair', () => {
+it('the topology view combines the two directions of a link into one entry for the pair of nodes', () => {
   const cluster = { nodes: [node(1, {}), node(2, {}), node(3, {})] } as unknown as ClusterView;
   expect(linkPairsOf(linkViews(cluster, [], true))).toHaveLength(3);
 });

@@ -16,8 +16,8 @@ function host(name: string, { level = 'ok', state = 'reachable', cpuRatio = null
   };
 }
 
-describe('the order of hosts', () => {
-  it('puts critical hosts first, then silent ones, then those that need attention', () => {
+describe("the sort order of the console's host list", () => {
+  it('puts hosts with critical problems first, then those that do not respond, then those with warnings', () => {
     const hosts = [
       host('db-10'),
       host('db-2'),
@@ -28,7 +28,7 @@ describe('the order of hosts', () => {
     expect(sortedHostIds(hosts, worstFirstHostSort)).toEqual(['failing', 'gone', 'worn', 'db-2', 'db-10']);
   });
 
-  it('puts silent hosts last instead of sorting them by stale metrics', () => {
+  it('puts hosts that do not respond last when sorting by a metric, instead of using their stale values', () => {
     const hosts = [
       host('silent', { level: 'unknown', cpuRatio: 0.9 }),
       host('busy', { cpuRatio: 0.7 }),

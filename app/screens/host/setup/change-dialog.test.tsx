@@ -17,7 +17,7 @@ const operation = (operationId: string, title: string, state: Operation['state']
     endedAtUnixMs: 1,
   }) as const;
 
-it("the result of a host change shows the state of each cluster's operation", () => {
+it("after a host's settings are changed, the dialog shows for each affected cluster whether its operation succeeded", () => {
   const operations = [operation('o-1', 'Move db1: orders', 'succeeded'), operation('o-2', 'Move db1: users', 'failed')];
   fleetStore.set({ operations } as unknown as FleetSnapshot);
   const done = { operationIds: ['o-1', 'o-2'], waiting: [] };

@@ -49,13 +49,13 @@ describe.each([
   ['lvm', 'LVM volume vg-1/data', '0fileSystem 1lvm 2lvm 3lvmA 2lvm 3lvmB'],
   ['btrfs', 'btrfs data', '0fileSystem 1btrfs 2btrfsA 2btrfsB'],
   ['zfs', 'ZFS pool tank', '0fileSystem 1pool 2vdev 3partition 4zfsA 3partition 4zfsB'],
-])('a mirror of %s', (name, subject, chain) => {
+])('a disk mirror of %s', (name, subject, chain) => {
   const lost = (state: string) =>
     new RegExp(
       `^bad ${subject}: It stores node data and is ${state}\\. The drive that was \\w+ \\(QEMU HARDDISK, serial number ${name}A\\) is missing\\.$`,
     );
 
-  it('is traced through its layers to its drives', async () => {
+  it('is traced through its block device layers to its physical drives', async () => {
     const devices = await after(kernel(`${name}-sound`));
     expect(shape(devices)).toBe(chain);
     expect(devices.layers.filter(({ state }) => state !== 'online')).toEqual([]);
@@ -80,7 +80,7 @@ describe.each([
     expect(await said(kernel(`${name}-pulled`))).toContain(`bad ${subject}`);
   });
 
-  it('has I/O counters for the charts', async () => {
+  it("has I/O counters for the console's charts", async () => {
     const roots = kernel(`${name}-sound`);
     const mount = (await mountAt(DATA, roots))!;
     const all = parseDiskCounters(readFileSync(`${roots.proc}/diskstats`, 'utf8'));
@@ -88,7 +88,7 @@ describe.each([
   });
 });
 
-it('a failed mirror leg is reported with its drive, and stays degraded when dmsetup stops answering', async () => {
+it('a failed leg of a disk mirror is reported with its drive, and the mirror stays degraded when dmsetup stops answering', async () => {
   const [failed, silent] = [
     kernel('lvm-sound', (text) => text.replace(' AA ', ' AD ')),
     kernel('lvm-sound', withoutTools),
@@ -99,13 +99,13 @@ it('a failed mirror leg is reported with its drive, and stays degraded when dmse
   expect((await after(silent)).layers[1]).toMatchObject({ state: 'unknown' });
 });
 
-it('the first synchronisation of a mirror is only a warning', async () => {
+it('the initial synchronisation of a disk mirror is reported only as a warning', async () => {
   expect(await said(kernel('lvm-sound', (text) => text.replace(/ AA \d+/, ' aa 0')))).toMatch(
     /^warn .*synchronised, 0 % done\.$/,
   );
 });
 
-it("a RAID controller's volume, and a mount without devices in /sys, have the state unknown", async () => {
+it("the health of a RAID controller's volume, and of a mount without devices in /sys, is reported as unknown", async () => {
   const states = async (edit: Edit) => (await after(kernel('lvm-sound', edit))).layers.map(({ state }) => state);
   expect((await states((text) => text.replaceAll('QEMU HARDDISK', 'PERC H730P Mini'))).at(-1)).toBe('unknown');
   expect(await states((text) => text.replaceAll(/^\/sys.*\n/gm, ''))).toEqual(['unknown']);
@@ -161,7 +161,7 @@ it('the ZFS cache above its minimum counts as available memory', () => {
   expect(parseMeminfo('MemTotal: 9 kB\nMemAvailable: 1 kB', arcstats).availableBytes).toBe(5120);
 });
 
-describe('the network card check', () => {
+describe("the health check of a host's network cards", () => {
   const card: NetworkCard = { name: 'eth1', link: 'up', bond: 'bond0', speed: 1000, bestSpeed: 1000, errors: 500 };
   /** The readings are four minutes apart. */
   function judged(...readings: Partial<NetworkCard>[][]): string[] {
@@ -203,7 +203,7 @@ describe('the network card check', () => {
     expect(networkCardProblems(mergeDeviceHistory(devices, acceptedDeviceBaseline(devices), 0).cards)).toEqual([]);
   });
 
-  it('ends the finding for a cable whose absence was accepted', async () => {
+  it('stops reporting a pulled cable once an operator has accepted its absence', async () => {
     const pulled = await after(kernel('bond-pulled'));
     expect(networkCardProblems(mergeDeviceHistory(pulled, acceptedDeviceBaseline(pulled), 0).cards)).toEqual([]);
   });
@@ -219,7 +219,7 @@ describe('the network card check', () => {
     ]);
   });
 
-  it('warns of errors only while they rise', () => {
+  it("warns of a card's errors only while their count rises", () => {
     const counted = (...counts: number[]) => judged(...counts.map((errors) => [{ errors }])).length;
     expect([
       counted(500, 509),

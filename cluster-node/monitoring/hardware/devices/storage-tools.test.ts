@@ -3,7 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { STORAGE_TOOL_END_MARKER } from '../../../shared/contract/host/storage-tools.ts';
 import { createStorageToolRunner } from './storage-tools.ts';
 
-it('no storage tool is run while one hangs, and the late output is discarded', async () => {
+it("the disk health check starts no further external tool while one hangs, and discards that tool's late output", async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const shell = new Socket();

@@ -34,7 +34,7 @@ function pass(seconds: number) {
   });
 }
 
-test('the meter counts a call as recent for five seconds, lists it for a minute, and keeps it in the total', () => {
+test('the client traffic statistics count a call as recent for five seconds, list its client for a minute, and keep it in the total', () => {
   call('api');
   pass(4);
   expect(meter.sample(0).recent.calls).toEqual({ ok: 1 });
@@ -46,12 +46,12 @@ test('the meter counts a call as recent for five seconds, lists it for a minute,
   expect(meter.sample(0)).toMatchObject({ top: [], total: { calls: { ok: 1 } }, servedMsAgo: 65_000 });
 });
 
-test('a write that reads too much counts as too large, and deep nesting as rejected', () => {
+test('the client traffic statistics count a write that reads too much as "too large", and a too deeply nested transaction as "rejected"', () => {
   for (const error of [etcdErrors.writeReadsTooMuch, etcdErrors.txnTooDeep]) call('api', { error });
   expect(meter.totals().calls).toEqual({ tooLarge: 1, rejected: 1 });
 });
 
-test('a client counts as failing from its first failure until it is served or is quiet for a minute', () => {
+test('a node counts a client as failing from its first failed call until a call succeeds or the client is quiet for a minute', () => {
   const failingForMs = () => meter.sample(0).top.find(({ certificate }) => certificate === 'bad')?.failingForMs;
   const fail = () => call('bad', { error: etcdErrors.noSpace });
   fail();
@@ -67,7 +67,7 @@ test('a client counts as failing from its first failure until it is served or is
   expect([failingForMs(), meter.sample(0).failingForMs]).toEqual([0, 0]);
 });
 
-test('a watcher counts as served when it gets events, but not when it only gets its cancellation', () => {
+test('the client traffic statistics count a watcher as served when it gets events, but not when it only gets its cancellation', () => {
   const watch = new GrpcMethodMeter('/etcdserverpb.Watch/Watch', { type: 'bidi_stream', isTimed: false });
   const client = { address: '10.0.0.1', certificate: 'api', user: null };
   const counted = new MeteredCall(meter, watch, { key: clientKey(client), client });
@@ -78,13 +78,13 @@ test('a watcher counts as served when it gets events, but not when it only gets 
   expect(meter.sample(1)).toMatchObject({ servedMsAgo: 0, top: [{ servedMsAgo: 0 }] });
 });
 
-test('a successful call by a console does not count as serving clients', () => {
+test('a successful call by the admin console does not count as evidence that the node serves its clients', () => {
   call('api', { error: etcdErrors.noSpace });
   call(CONSOLE_USER);
   expect(meter.sample(0)).toMatchObject({ servedMsAgo: null, failingForMs: 0 });
 });
 
-test('the meter gives the recorder figures each second, and traffic lists every five seconds with calls', () => {
+test('client traffic is recorded as totals each second, and as detailed lists every five seconds if there were calls', () => {
   call('good');
   call('good', { error: etcdErrors.timeout });
   call('bad', { error: etcdErrors.timeout });
@@ -97,7 +97,7 @@ test('the meter gives the recorder figures each second, and traffic lists every 
   expect(seconds.flatMap(({ traffic }, at) => (traffic === null ? [] : at))).toEqual([4]);
 });
 
-test('the top clients include the one with the most bytes and the one with errors, beside the busiest', () => {
+test("a node's list of top clients includes the one with the most bytes and the one with errors, beside those with the most calls", () => {
   for (let client = 0; client < 30; client++) for (let at = 0; at < 5; at++) call(`busy-${client}`);
   call('large', { bytes: 1e6 });
   call('refused', { error: etcdErrors.tooManyRequests });
@@ -107,7 +107,7 @@ test('the top clients include the one with the most bytes and the one with error
   expect(names.length).toBeLessThanOrEqual(9);
 });
 
-test('thousands of client names and prefixes leave the traffic lists bounded, and every call is counted', () => {
+test("a node's traffic statistics stay bounded with thousands of client names and key prefixes, and still count every call", () => {
   for (let at = 0; at < 5000; at++) call(`client-${at}`, { prefix: `folder-${at}/` });
   const traffic = clientTrafficSchema.parse(meter.traffic(0));
   for (const list of [traffic.clients, traffic.prefixes])
@@ -117,7 +117,7 @@ test('thousands of client names and prefixes leave the traffic lists bounded, an
   expect(sumCounts(clientsSampleSchema.parse(meter.sample(0)).total.calls)).toBe(5000);
 });
 
-test('the list of slowest requests has one row for each kind, with its longest duration and its time', () => {
+test("a node's list of slowest requests has one row for each kind of request, with its longest duration and when that occurred", () => {
   call('api', { ms: 80, prefix: 'b/' });
   for (const ms of [300, 500, 400]) call('api', { ms });
   pass(7);
@@ -128,7 +128,7 @@ test('the list of slowest requests has one row for each kind, with its longest d
   ]);
 });
 
-test('compactions are listed by client, and a repeated compaction is not counted as a failed read', () => {
+test('the client traffic statistics list compactions by client, and do not count a repeated compaction as a failed read', () => {
   const compact = new GrpcMethodMeter('/etcdserverpb.KV/Compact', { type: 'unary', isTimed: true });
   const client = { address: '10.0.0.1', certificate: 'janitor', user: null };
   const compaction = (compactsAt: number) =>
@@ -145,7 +145,7 @@ test('compactions are listed by client, and a repeated compaction is not counted
   });
 });
 
-test('a denied lock and a granted lease do not hide that a client has lost its permissions', () => {
+test('a client whose lock requests are denied is reported as having lost its permissions, although its lease grants still succeed', () => {
   const grant = new GrpcMethodMeter('/etcdserverpb.Lease/LeaseGrant', { type: 'unary', isTimed: true });
   const client = { address: '10.0.0.1', certificate: 'api', user: null };
   call('api');
@@ -178,7 +178,7 @@ test.each([
   ['a rare rejection among many writes', 30, { everyMs: 15_000, good: 1000 }],
   ['one rejection after every 20 writes', 30, { good: 20 }],
   ["an administrator's typos", 7, { everyMs: 5000 }],
-])('a client is not failing because of %s', (_, rounds, how) => {
+])('a client is not reported as failing because of %s', (_, rounds, how) => {
   expect(reportedInRounds(rounds, how).filter(Boolean)).toEqual([]);
 });
 
@@ -186,18 +186,18 @@ test.each([
   [etcdErrors.tooManyOps, 'oversizedTransaction'],
   [etcdErrors.leaseNotFound, 'leaseNotFound'],
   [etcdErrors.compacted, 'compacted'],
-])('the node knows why it keeps rejecting a client: %j', (error, rejection) => {
+])('the report of a client whose calls keep being rejected gives the reason: %j', (error, rejection) => {
   reportedInRounds(12, { good: 1, errors: [error] });
   expect(meter.lockouts.report(nowMs).failing).toMatchObject([{ failure: 'rejected', rejection }]);
 });
 
-test('a client fails while its saves are rejected, although its heartbeats succeed', () => {
+test('a client is reported as failing while its writes keep being rejected, although its more frequent heartbeat calls succeed', () => {
   reportedInRounds(30, { good: 1000 });
   expect(reportedInRounds(10, { good: 19 }).indexOf('rejected')).toBe(7);
   expect(reportedInRounds(1, { good: 1000 })).toEqual([undefined]);
 });
 
-test('rare rejections do not hide saves that are too large', () => {
+test('a client whose writes keep being too large is reported for that reason, although some of its calls are rejected for another', () => {
   const errors = [etcdErrors.requestTooLarge, etcdErrors.leaseNotFound];
   expect(reportedInRounds(10, { good: 100, errors }).indexOf('tooLarge')).toBe(8);
 });
@@ -222,7 +222,7 @@ test.each([
   expect(reported.indexOf('rejected')).toBe(second);
 });
 
-test('a watch that keeps being repeated at a compacted revision counts sooner than rejected writes', () => {
+test('a client that keeps retrying a watch at a compacted revision is reported as failing sooner than one whose writes are rejected', () => {
   const client = { address: '10.0.0.1', certificate: 'api', user: null };
   const stream = new MeteredCall(meter, watch, { key: clientKey(client), client });
   const repeats = Array.from({ length: 10 }, () => {

@@ -29,12 +29,12 @@ it.each([
   [who('shop', 'ann'), 'denied', 'shop as ann at 10.0.0.9'],
   [who(null), 'aborted', 'shop as ann at 10.0.0.9'],
   [who('laptop'), 'revoked', 'laptop at 10.0.0.9'],
-] as const)('refusal %# is reported with its client until the client stops trying', (refused, failure, client) => {
+] as const)('a known client that keeps being refused is reported until it stops (%#)', (refused, failure, client) => {
   const lockouts = afterRefusing(refused, failure);
   expect([lockedOutAt(lockouts, 10_000), lockedOutAt(lockouts, 20_001)]).toEqual([[{ client, failure }], []]);
 });
 
-it('no lockout is reported for an unknown client, for a borrowed name, or during an outage', () => {
+it("a refused client is not reported as locked out if the node never served it, if it only uses a known client's name, or during an outage", () => {
   const stranger = afterRefusing(who('scanner'), 'untrusted');
   expect([lockedOutAt(stranger, 10_000), stranger.refusesOnlyStrangers]).toEqual([[], true]);
   expect(lockedOutAt(afterRefusing(who(null, null, '10.9.9.9'), 'noCertificate'), 10_000)).toEqual([]);
@@ -43,7 +43,7 @@ it('no lockout is reported for an unknown client, for a borrowed name, or during
   expect(lockedOutAt(afterRefusing(who('shop', 'ann'), 'unavailable'), 10_000)).toEqual([]);
 });
 
-it('a locked-out client is reported among 1,000 unknown clients, until it is served again', () => {
+it('a known client that keeps being refused is reported as locked out even among 1,000 unknown clients, until it is served again', () => {
   const lockouts = new ClientLockoutTracker();
   lockouts.served(who('shop'), 0);
   for (let count = 0; count < 1000; count++) lockouts.failed(who(`stranger ${count}`), 'untrusted', 0);
@@ -86,13 +86,13 @@ function failingAt(seconds: readonly number[], kind: ClientFailureKind, isServed
   }).join('');
 }
 
-it.each(['tooLarge', 'denied'] as const)('lasting errors (%s) among successes are reported, but not a few', (kind) => {
+it.each(['tooLarge', 'denied'] as const)("a client's lasting errors (%s) among successes are reported", (kind) => {
   expect(failingAt([0, 2, 4, 6, 8, 10], kind)).toBe('........########....');
   expect(failingAt([0, 3, 6, 9], kind)).not.toContain('#');
   expect(failingAt([0, 1, 2, 3, 4, 5], kind)).not.toContain('#');
 });
 
-it.each([true, false])('six denied commands are typos, but seven are reported (served between: %s)', (isServed) => {
+it.each([true, false])('a client is reported only at its seventh denied call (served between: %s)', (isServed) => {
   const lockouts = new ClientLockoutTracker();
   const command = { ...who('admin'), ordinal: 1 };
   lockouts.served(command, 0);

@@ -14,7 +14,7 @@ function put(user: string, changed: Partial<Parameters<ClientNeedsTracker['serve
   return { who, method: { name: 'KV/Put' }, keys: at('app/a'), isWrite: true, hasToken: false, ...figures, ...changed };
 }
 
-it('a client is dropped from the list of recent clients after an hour, unless it is still connected', () => {
+it('a node drops a client from its list of recent clients after an hour, unless the client is still connected', () => {
   const held = { ...clientOf('watcher'), connections: 1, watches: 1, leases: 0, bufferedBytes: 0 };
   const tracker = new ClientNeedsTracker(0, () => [held]);
   for (const user of ['job', 'watcher']) tracker.served(put(user), 0);
@@ -22,7 +22,7 @@ it('a client is dropped from the list of recent clients after an hour, unless it
   expect([usersAt(RECENT_CLIENT_MS - 1), usersAt(RECENT_CLIENT_MS)]).toEqual([['job', 'watcher'], ['watcher']]);
 });
 
-it('the largest request of a busy client counts for at least an hour, and at most two', () => {
+it("a node remembers the size of a busy client's largest request for at least an hour, and at most two", () => {
   const tracker = new ClientNeedsTracker(0, () => []);
   tracker.served(put('app', { receivedBytes: 500 }), RECENT_CLIENT_MS - 1);
   const peaks = [2 * RECENT_CLIENT_MS - 1, 2 * RECENT_CLIENT_MS].map((atMs) => {
@@ -32,7 +32,7 @@ it('the largest request of a busy client counts for at least an hour, and at mos
   expect(peaks).toEqual([500, 9]);
 });
 
-it('a client with too many prefixes counts as using any key, and too many clients truncate the list', () => {
+it("a node's list of recent clients records one with too many key prefixes as using any key, and is truncated if there are too many clients", () => {
   const tracker = new ClientNeedsTracker(0, () => []);
   for (let count = 0; count < 100; count++) tracker.served(put('app', { keys: at(`${count}/a`) }), 0);
   for (let count = 0; count < MAX_REMEMBERED_CLIENTS; count++) tracker.served(put(`user-${count}`), 0);
@@ -45,7 +45,7 @@ it('a client with too many prefixes counts as using any key, and too many client
   ]);
 });
 
-it('a client counts as logged in until it has called for an hour without a token', () => {
+it("a node's list of recent clients shows a client as logged in until it has called for an hour without an auth token", () => {
   const holdings = ['watcher', 'moved'].map((user) => ({
     ...clientOf(user),
     connections: 1,
@@ -68,7 +68,7 @@ function usesOf(method: string, ...requests: KeyedRequest[]) {
   return tracker.read(0).clients[0]?.uses.map((use) => `${use.method} ${use.prefix}`);
 }
 
-it('a client that uses too many folders is recorded with their parent, and keeps its other folders', () => {
+it('a node records a client that uses too many sibling key prefixes under their parent prefix, and keeps its other prefixes', () => {
   const many = Array.from({ length: 100 }, (_, count) => at(`/registry/pods/${count}/a`));
   expect(usesOf('KV/Put', at('jobs/a/b/1'), ...many)).toEqual(['KV/Put jobs/a/b/', 'KV/Put /registry/pods/']);
 });
@@ -82,11 +82,11 @@ it.each([
   ['a/b/', 'a/b0x', 'a/'],
   ['a/b/', '\0', ''],
   ['key', '', ''],
-])('a read from %j to %j counts as the folder %j, which holds all its keys', (key, end, folder) => {
+])('a read from %j to %j is recorded as a use of the enclosing key prefix %j', (key, end, folder) => {
   expect(usesOf('KV/Range', at(key, end))).toEqual([`KV/Range ${folder}`]);
 });
 
-it('a transaction counts with every key of both branches, and a previous value counts as a read', () => {
+it('the record of which keys a client uses includes every key of both transaction branches, and treats asking for a previous value as a read', () => {
   const inner = { success: [{ request: { $case: 'requestDeleteRange', value: at('queue/1') } } as const] };
   const txn = TxnRequest.fromPartial({
     compare: [at('guard/1')],
@@ -96,7 +96,7 @@ it('a transaction counts with every key of both branches, and a previous value c
   expect(usesOf('KV/Txn', txn)).toEqual(['KV/Range guard/', 'KV/Range jobs/', 'KV/Put jobs/', 'KV/DeleteRange queue/']);
 });
 
-it("a node is in use while a client watches, but not because of an idle connection or a console's watcher", () => {
+it('a node counts as in use while a client watches, but not because of an idle connection or a watch by the admin console', () => {
   const idle = { ...clientOf('app'), connections: 1, watches: 0, leases: 0, bufferedBytes: 0 };
   const holdings = [idle, { ...idle, certificate: CONSOLE_USER, watches: 1 }];
   const tracker = new ClientNeedsTracker(0, () => holdings);

@@ -53,7 +53,7 @@ function findings(isClosed = false) {
   ]);
 }
 
-it('a client that a standby has never served is reported after 8 s of refusals, until the promotion', () => {
+it('a new client that a standby cluster keeps refusing is reported as failing after 8 s, until the standby is promoted', () => {
   expect(run(10, () => turnAway(), true)).toEqual([8, 9]);
   expect(findings(true)).toEqual([
     [
@@ -64,16 +64,16 @@ it('a client that a standby has never served is reported after 8 s of refusals, 
   expect([findings(false), meter.totals().calls]).toEqual([[], { turnedAway: 10 }]);
 });
 
-it("a load balancer's health check at a standby is not reported", () => {
+it("a load balancer's health check that a standby cluster refuses is not reported as a failing client", () => {
   expect(run(300, () => turnAway(healthCheck()), true)).toEqual([]);
 });
 
-it('three commands at a standby are not reported, although each retries for 5 s, but a fourth is', () => {
+it('a client that a standby cluster refuses is reported as failing only at its fourth command, although each command retries for 5 s', () => {
   const command = (second: number) => second % 60 < 5 && Array.from({ length: 20 }, () => turnAway());
   expect(run(200, command, true)[0]).toBe(180);
 });
 
-it('a slowed login whose client gives up counts as a failed login of its user, not as a timeout', () => {
+it('a wrong login whose answer is delayed until the client gives up counts as a failed login of its user, not as a timeout', () => {
   const worker = { address: ADDRESS, certificate: null, user: 'worker' };
   run(10, () => {
     const call = callOf('shop');
@@ -105,7 +105,7 @@ it.each([
   expect(findings()[0]?.[0]).toContain('Requests of batch at 10.0.0.9 keep failing');
 });
 
-it('tokens that keep expiring are not reported, although their refusals name no user', () => {
+it('a client whose auth tokens keep expiring is not reported as failing, although the refused calls name no user', () => {
   const logInAgain = () => {
     callOf('pods').failed(authErrors.invalidToken);
     callOf('pods', 'ann').succeeded();
@@ -123,11 +123,11 @@ it.each([
   ['a TLS alert from elsewhere', () => meter.onHandshakeRefused('10.9.9.9', 'aborted', { isAlert: true })],
   ['an expired token', () => callOf('shop').failed(authErrors.invalidToken)],
   ['a console', handshake('aborted', { name: CONSOLE_USER, isNameLacking: true })],
-])('%s: nothing is reported, however long it goes on', (_, refuse) => {
+])('no failing client is reported for %s, however long it goes on', (_, refuse) => {
   expect(run(300, refuse)).toEqual([]);
 });
 
-it('a wrong protocol at the address of a working client is reported only if it outlasts a port scan', () => {
+it('connections with the wrong protocol from the address of a working client are reported only if they go on longer than a port scan', () => {
   expect(run(300, (second) => second >= 40 && second < 90 && handshake('protocol')())).toEqual([]);
   expect(run(62, handshake('protocol'))).toEqual([60, 61]);
 });
@@ -140,18 +140,18 @@ it('a client that times out while others are served is reported', () => {
   ]);
 });
 
-it("a limit's refusals are reported, but do not impair the service", () => {
+it("calls refused by a client's rate limit are reported, but the cluster is not diagnosed as failing its clients", () => {
   const limited = () => Object.assign(callOf('noisy'), { isLimited: true }).failed(etcdErrors.tooManyRequests);
   expect(run(10, limited)).toEqual([8, 9]);
   expect([meter.lockouts.report(nowMs).refused?.[0]?.failure, findings()]).toEqual(['limited', []]);
 });
 
-it('an overload that is reported for all clients names none of its victims', () => {
+it('when a node reports that it is overloaded for all clients, it does not also list each refused client as failing', () => {
   run(10, () => callOf('shop').failed(etcdErrors.tooManyRequests));
   expect(meter.lockouts.report(nowMs, { refusal: 'overloaded' })).toEqual({});
 });
 
-it("a rejected request's message is not kept if it may quote the request", () => {
+it('the client traffic statistics do not keep the error message of a rejected request if it may quote the request', () => {
   run(12, () => callOf('shop').failed({ code: grpcCode.invalidArgument, message: 'cannot parse "s3cret"' }));
   expect(findings()).toEqual([[expect.stringContaining('the request was invalid'), undefined]]);
 });
