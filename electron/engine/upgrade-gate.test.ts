@@ -60,7 +60,7 @@ function refusalOf(name: string, input: object, { cluster: changed, unfinished =
 
 const all = callsIn(contract);
 
-it('a cluster that needs an upgrade refuses each call, except to hand it over or read local history', async () => {
+it('the management API refuses calls for a cluster on too old a release, except those that export it or read locally stored history', async () => {
   const answered = new Set<string>();
   for (const { name, schema } of all)
     for (const input of schema ? inputsOf(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' })) : [])
@@ -87,31 +87,40 @@ it.for([
   [{ hostId: 'h-00000001', kind: 'maintenanceEnter' }, 'upgradeNeeded'],
   [{ hostId: 'h-00000001', kind: 'maintenanceExit' }, undefined],
   [{ hostId: 'h-00000001', kind: 'hostChange' }, undefined],
-] as const)('on a cluster that needs an upgrade, a preview or run of %j fails with: %s', async ([request, kind]) => {
-  const failures = [await refusalOf('changes.preview', request), await refusalOf('changes.run', { request })];
-  expect(failures.map((failure) => failure?.kind)).toEqual([kind, kind]);
-});
+] as const)(
+  'on a cluster whose release is too old, a preview or run of the operation %j fails with: %s',
+  async ([request, kind]) => {
+    const failures = [await refusalOf('changes.preview', request), await refusalOf('changes.run', { request })];
+    expect(failures.map((failure) => failure?.kind)).toEqual([kind, kind]);
+  },
+);
 
 it.for([
   ['hosts.trustKey', { hostId: 'h-00000001' }, undefined],
   ['keys.get', { clusterId: 'c-00000002' }, undefined],
-] as const)('the upgrade gate lets %s with %o through (failure: %s)', async ([name, input, kind]) => {
-  expect((await refusalOf(name, input))?.kind).toBe(kind);
-});
+] as const)(
+  'a cluster on too old a release does not block the unrelated call %s with %o (failure: %s)',
+  async ([name, input, kind]) => {
+    expect((await refusalOf(name, input))?.kind).toBe(kind);
+  },
+);
 
 it.for([
   { cluster: { releaseVersion: '0.8.0-abc' } },
   { cluster: { releaseVersion: '0.10.0-abc' } },
   { recorded: '0.8.0-abc' },
-])('no upgrade needed: %o', async (stored) => expect(await refusalOf('keys.get', { clusterId }, stored)).toBeNull());
+])('release new enough: %o', async (stored) => expect(await refusalOf('keys.get', { clusterId }, stored)).toBeNull());
 
 it.for<Stored>([
   { cluster: { beginnings: [{ kind: 'restore', hasServed: false }] as StoredCluster['beginnings'] } },
   { cluster: { lifecycle: 'destroying' } },
   { unfinished: [{ kind: 'membersChange' }] },
-])('the upgrade gate advises finishing with the earlier release, or a destruction, for %j', async (stored) => {
-  expect(await refusalOf('keys.get', { clusterId }, stored)).toMatchObject({
-    nextStep: expect.stringContaining('Finish that change and upgrade the cluster with Synod 0.8.0'),
-    remedies: [{ kind: 'destroyCluster' }],
-  });
-});
+])(
+  'a too old cluster with the unfinished operation %j is to be finished by an earlier release, or destroyed',
+  async (stored) => {
+    expect(await refusalOf('keys.get', { clusterId }, stored)).toMatchObject({
+      nextStep: expect.stringContaining('Finish that change and upgrade the cluster with Synod 0.8.0'),
+      remedies: [{ kind: 'destroyCluster' }],
+    });
+  },
+);

@@ -14,7 +14,7 @@ import { VERSION_HEADER } from './socket-protocol.ts';
 import { engineSocketPath, openEngineSocket } from './socket-server.ts';
 
 it.each(['Application Support', `"it's"`, 'zoë', 'a:b', 'a#b?c'])(
-  'the engine socket is reachable in a state directory named %s',
+  "the management process's unix socket is reachable in a state directory named %s",
   async (name) => {
     const stateDir = mkdtempSync(join(tmpdir(), name));
     const { close } = await openEngineSocket({ router: {} } as Engine, stateDir);
@@ -34,7 +34,7 @@ function makeStateDir(): string {
 
 const otherVersions = [{}, { [VERSION_HEADER]: '99.0.0' }];
 
-it.each(otherVersions)('a client refuses an engine of another version (headers %j)', async (answer) => {
+it.each(otherVersions)('the CLI refuses a management process of another version (headers %j)', async (answer) => {
   const stateDir = makeStateDir();
   const server = createServer();
   const lines = Object.entries(answer).map((header) => header.join(': '));
@@ -44,7 +44,7 @@ it.each(otherVersions)('a client refuses an engine of another version (headers %
   await expect(connectToEngine(stateDir)).rejects.toMatchObject({ failure: { kind: 'engineOfOtherVersion' } });
 });
 
-it.each(otherVersions)('the engine runs no call from a client of another version (headers %j)', async (headers) => {
+it.each(otherVersions)('the backend runs no call from a CLI of another version (headers %j)', async (headers) => {
   const stateDir = makeStateDir();
   const about = vi.fn(() => 'answered');
   const callers = { admit() {}, dismiss() {}, operationsEnded() {} };

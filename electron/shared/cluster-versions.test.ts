@@ -16,6 +16,6 @@ it.for([
     ['0.7.0'],
     '0.7.0',
   ],
-] as const)('a cluster with %s is listed with the versions that are known', ([, cluster, versions, text]) => {
+] as const)('a cluster with %s is listed with the software versions that are known', ([, cluster, versions, text]) => {
   expect([clusterVersionsOf(cluster), describeClusterVersions(cluster)]).toEqual([versions, text]);
 });

@@ -21,25 +21,25 @@ it.each<[FaultSettingName, string, number | string]>([
   ['loss', '100', 'outOfRange'],
   ['loss', '0.3', 'outOfRange'],
   ['cpu', '', 'malformed'],
-])('the fault setting %s parses "%s" as %s', (name, text, expected) => {
+])('the fault injection setting %s parses "%s" as %s', (name, text, expected) => {
   const value = parseFaultSetting(faultSettings[name], text);
   expect(typeof value === 'number' ? value : value.kind).toBe(expected);
 });
 
-it('the fault menu lists every fault once, grouped by what it affects', () => {
+it('the fault injection menu lists every kind of fault once, grouped by what it affects', () => {
   const groups = Map.groupBy(faultChoices, ({ group }) => group);
   expect(faultChoices.map(({ value }) => value).sort()).toEqual(faultKinds.toSorted());
   expect([...groups.keys()]).toEqual(['Network, between nodes', 'Network, to clients', 'Disk', 'Process']);
   expect(groups.get('Disk')?.map(({ value }) => value)).toEqual(['slowDisk', 'stalledDisk', 'fullDisk', 'failingDisk']);
 });
 
-it("a fault's TTL without a unit is read as seconds if that is the default unit", () => {
+it("an injected fault's duration without a unit is read as seconds if that is the default unit", () => {
   expect(['30', '30s', '0.5m'].map((text) => parseFaultSetting(faultTtlSetting, text, 's'))).toEqual([
     30_000, 30_000, 30_000,
   ]);
 });
 
-it('an omitted fault setting takes its default', () => {
+it('an omitted setting of an injected fault takes its default', () => {
   const kinds = ['slowLinks', 'lossyLinks', 'starvedCpu', 'crashLoop'] as const;
   expect(kinds.map((kind) => faultFields(kind, {}))).toMatchObject([
     { delayMs: 100, jitterMs: 0 },
@@ -49,7 +49,7 @@ it('an omitted fault setting takes its default', () => {
   ]);
 });
 
-it('a fault must last from a second to an hour, and target 1 to 31 nodes', () => {
+it('an injected fault must last from a second to an hour, and target 1 to 31 nodes', () => {
   const isTaken = (ttlMs: number, length: number) => {
     const nodeIds = Array.from({ length }, () => 'n-00000001');
     return actionSchema.safeParse({ ...faultFields('kill', {}), clusterId: 'c-00000001', ttlMs, nodeIds }).success;

@@ -6,36 +6,39 @@ import { mainAdviceIn } from './post-mortem.ts';
 it.each([
   ['continues', 60_000, true],
   ['has ended', 20_000, false],
-])('advice for a harmless client leak is shown only while it lasts (the leak %s)', (_, toUnixMs, isShown) => {
-  const explanation: IncidentExplanation = {
-    clusterId: 'c-00000001',
-    fromUnixMs: 0,
-    toUnixMs: 60_000,
-    verdict: 'explained',
-    sentence: '',
-    effect: null,
-    ruledOut: [],
-    notKnown: [],
-    causes: [
-      {
-        cause: 'clientHoarding',
-        title: '',
-        text: '',
-        fromUnixMs: 0,
-        toUnixMs,
-        nodeIds: [],
-        hostIds: [],
-        evidence: [],
-        explains: false,
-        nextStep: 'Block leaky.',
-        remedies: [{ kind: 'limitClient', client: 'leaky', rate: 0 }],
-      },
-    ],
-  };
-  expect(mainAdviceIn(explanation).map(({ nextStep }) => nextStep)).toEqual(isShown ? ['Block leaky.'] : []);
-});
+])(
+  'a post-mortem advises blocking a client that leaks resources harmlessly only while the leak lasts (it %s)',
+  (_, toUnixMs, isShown) => {
+    const explanation: IncidentExplanation = {
+      clusterId: 'c-00000001',
+      fromUnixMs: 0,
+      toUnixMs: 60_000,
+      verdict: 'explained',
+      sentence: '',
+      effect: null,
+      ruledOut: [],
+      notKnown: [],
+      causes: [
+        {
+          cause: 'clientHoarding',
+          title: '',
+          text: '',
+          fromUnixMs: 0,
+          toUnixMs,
+          nodeIds: [],
+          hostIds: [],
+          evidence: [],
+          explains: false,
+          nextStep: 'Block leaky.',
+          remedies: [{ kind: 'limitClient', client: 'leaky', rate: 0 }],
+        },
+      ],
+    };
+    expect(mainAdviceIn(explanation).map(({ nextStep }) => nextStep)).toEqual(isShown ? ['Block leaky.'] : []);
+  },
+);
 
-it('the same advice for several hosts is merged, unless it has a command for each host', () => {
+it('a post-mortem merges the same advice for several hosts into one, unless it has a command for each host', () => {
   const members = [1, 10, 2].map((at) => ({ nodeId: `n${at}`, name: `node-${at}`, hostName: `db${at}` }));
   const merged = (say: (member: (typeof members)[number]) => string) =>
     mergeAdvice(
@@ -49,7 +52,7 @@ it('the same advice for several hosts is merged, unless it has a command for eac
 it.each([
   ['a node that is still down', { explains: false, remedies: [{ kind: 'startNode', node: 'node-2' }] }],
   ['a further cause', {}],
-])('the main advice covers %s only if the main cause has no next step', (_, more) => {
+])("a post-mortem's main advice covers %s only if the main cause has no advice of its own", (_, more) => {
   const other = { cause: 'nodeStopped', nodeIds: ['n-2'], explains: true, nextStep: 'Start node-2.', ...more };
   const stepsWith = (nextStep?: string) => {
     const causes = [{ cause: 'failover', nodeIds: ['n-1'], explains: true, nextStep }, other];

@@ -21,13 +21,13 @@ it.each([
   ['"version": 1', '"version": 2', 'not a key export'],
   ['"version": 1', '"version": 1, "keys": []', 'not a key export'],
   ['"version": 1', '"version": 1}\n{', 'not valid JSON at line 20006. Check'],
-])('a key file with a corrupted %s is refused without showing a value (%#)', async (right, wrong, message) => {
+])('a key-value export with a corrupted %s is refused without showing a value (%#)', async (right, wrong, message) => {
   const validating = validateKeyFile(sourceOf(text.replace(right, wrong).replaceAll('\n', '\r\n')));
   await expect(validating).rejects.toThrow(message);
   await expect(validating).rejects.not.toThrow('secret');
 });
 
-it('the key file reader reads only a little ahead, even if the file is one line', async () => {
+it('the reader of key-value exports buffers only a little ahead, even if the file is one line', async () => {
   const source = sourceOf(text.replaceAll('\n', ''));
   let [readUpTo, count, maxAhead] = [0, 0, 0];
   const read = (offset: number, length: number) => {
@@ -47,16 +47,19 @@ it.each([
   ['a member with a long text', '{"data":"', 'abcdefgh', '"}'],
   ['a list of long lists', '[[', '1,2,3,4,', '5]]'],
   ['a list whose first item is large', '[{"rows":[', '[1],[2],', '[]]}]'],
-])("another program's JSON with %s is refused after its start is read", async (_, start, repeated, end) => {
-  const source = sourceOf(start + repeated.repeat(1_000_000) + end);
-  let readUpTo = 0;
-  const read = (offset: number, length: number) => {
-    readUpTo = offset + length;
-    return source.read(offset, length);
-  };
-  await expect(validateKeyFile({ ...source, read })).rejects.toThrow('not a key export');
-  expect(readUpTo).toBeLessThan(source.size / 4);
-});
+])(
+  'key-value import refuses an unrelated JSON file with %s after reading only its start',
+  async (_, start, repeated, end) => {
+    const source = sourceOf(start + repeated.repeat(1_000_000) + end);
+    let readUpTo = 0;
+    const read = (offset: number, length: number) => {
+      readUpTo = offset + length;
+      return source.read(offset, length);
+    };
+    await expect(validateKeyFile({ ...source, read })).rejects.toThrow('not a key export');
+    expect(readUpTo).toBeLessThan(source.size / 4);
+  },
+);
 
 it('chunked text decoding gives the same text wherever the chunks end', async () => {
   const sample = '\ufeff{"é": "日本語日本語😀\ufeff",\r\n"b": 1}\r\n';
@@ -115,7 +118,7 @@ it.each([
     /a appears twice in the file/,
   ],
   [fileOf([{ key: 'a', value: '\ud800' }]), /unpaired Unicode surrogate/],
-])('an invalid key file is refused with the reason (%#)', async (file, reason) => {
+])('an invalid key-value export file is refused with the reason (%#)', async (file, reason) => {
   await expect(validateKeyFile(sourceOf(file))).rejects.toThrow(reason);
 });
 
@@ -127,7 +130,7 @@ async function blocksOf(content: string) {
 
 const pairsOf = async (content: string) => (await blocksOf(content)).flat();
 
-it('the key file reader decodes entries in batches, even if values look like the end of an entry', async () => {
+it('the reader of key-value exports decodes entries in batches, even if values look like the end of an entry', async () => {
   const values = ['[{"a":1},{"b":"é"}]', '},{', ''];
   const entries = keys.map(({ key }, at) => ({ key, value: values[at % values.length] ?? '' }));
   const fileOf = (some: typeof entries) => JSON.stringify({ format: 'synod-keys', version: 1, keys: some });
@@ -138,7 +141,7 @@ it('the key file reader decodes entries in batches, even if values look like the
   expect((await blocksOf(fileOf(ordinary))).length).toBeLessThan(10);
 });
 
-it("the key file reader accepts etcdctl's JSON, with binary keys, empty values and leases", async () => {
+it("the reader of key-value exports accepts etcdctl's JSON, with binary keys, empty values and leases", async () => {
   const output =
     '{"header":{"cluster_id":14841639068965178418,"revision":4},"kvs":[{"key":"YVz/","create_revision":2,"value":"AAEC"},{"key":"Yg==","lease":7587862072907194628}],"count":2}\n';
   expect(await pairsOf(output)).toEqual([
@@ -148,7 +151,7 @@ it("the key file reader accepts etcdctl's JSON, with binary keys, empty values a
   expect(await pairsOf('{"header":{"revision":4}}')).toEqual([]);
 });
 
-it("the key file reader accepts Consul's export, and takes backslashes in its keys literally", async () => {
+it("the reader of key-value exports accepts Consul's format, and takes backslashes in its keys literally", async () => {
   const entries = [
     { key: 'café/', flags: 0, value: '' },
     { key: String.raw`a\n`, flags: 42, value: 'MTAw', namespace: 'default' },
@@ -172,7 +175,7 @@ it.each([
   ['[{"key":"a","flags":0,"value":""},\n{"key":"b","value":"true"}]', /Entry 2, on line 2, .*"consul kv export"/],
   ['[{"key":"a","flags":0,"value":""}', 'may be truncated'],
   ['{"format":"synod-keys","version":1,"keys":[{"key":"a","value":100}]}', /Entry 1 .*put it in double quotes/],
-])('an incomplete or malformed key export is refused with the reason (%#)', async (content, message) => {
+])('an incomplete or malformed key-value export is refused with the reason (%#)', async (content, message) => {
   await expect(validateKeyFile(sourceOf(content))).rejects.toThrow(message);
 });
 
@@ -184,7 +187,7 @@ it.each([
   expect(await validateKeyFile(sourceOf(content))).toMatchObject({ warnings });
 });
 
-it('a large truncated key file is refused without being read in full', async () => {
+it('a large truncated key-value export is refused without being read in full', async () => {
   const read = async () => Buffer.from('{"key":"YQ');
   await expect(validateKeyFile({ size: 200e6, read })).rejects.toThrow('does not end like JSON');
 });

@@ -8,12 +8,12 @@ const text = (links: { from: number; to: number }[]) =>
     .sort()
     .join(' ');
 
-describe('a network partition', () => {
+describe('an injected network partition', () => {
   it('that isolates a member cuts its links in both directions', () => {
     expect(text(isolateMember(2, [1, 2, 3]))).toBe('1>2 2>1 2>3 3>2');
   });
 
-  it('of a named shape is built around its targets, or else around the leader', () => {
+  it('of a predefined shape is built around the chosen nodes, or around the leader if none are chosen', () => {
     const layout = { members: [1, 2, 3], leader: 3 };
     expect(namedPartition('isolate', layout)).toEqual(isolateMember(3, [1, 2, 3]));
     expect(namedPartition('mute', { ...layout, targets: [1, 2] })).toEqual([

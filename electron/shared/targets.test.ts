@@ -31,6 +31,6 @@ it.each<[string, number[], unknown]>([
   ['Rack=R2, leader', [4], [3, 4, 2]],
   ['rack=r9', [], 'no node has the label "rack=r9"; labels are rack=r1, rack=r2'],
   ['lader', [], expect.stringContaining('there is no node "lader"')],
-])('the target "%s" resolves to the right nodes or an error while %j are down', (text, down, expected) => {
+])('the fault target "%s" resolves to the right nodes or an error while %j are down', (text, down, expected) => {
   expect(find(text, down)).toEqual(expected);
 });

@@ -73,7 +73,7 @@ describe('a time of day around a change of daylight saving', () => {
     expect(read('yesterday 23:30', '2026-03-29T22:15Z')).toBe(Date.parse('2026-03-29T21:30Z'));
   });
 
-  it('is refused as impossible or ambiguous only after the clocks have changed', () => {
+  it('is refused as skipped or ambiguous only once the clock change has happened, and is accepted before', () => {
     expect(read('02:30', '2026-03-29T00:00Z')).toBe(Date.parse('2026-03-28T01:30Z'));
     expect(read('02:30', '2026-03-29T05:00Z')).toMatchObject({ kind: 'impossible' });
     expect(read('02:30', '2026-10-25T01:10Z')).toBe(Date.parse('2026-10-25T00:30Z'));

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { base64OfBytes, bytesOfBase64, hexDump, prettyJson, decodeIfText } from './value-text.ts';
 
-it('a JSON value is indented without changing its content', () => {
+it('the key browser indents a JSON value without changing its content', () => {
   const text = '{"id":12345678901234567890,"id":1.0,"2":[ ],"1":{"a b":"{,:}\\"","n":[null,-1e3]}}';
   const shown = prettyJson(text);
   expect(shown).toBe(`{
@@ -21,7 +21,7 @@ it('a JSON value is indented without changing its content', () => {
   expect(prettyJson('17')).toBeNull();
 });
 
-it('a value is recognized as text, and a truncated one may end within a character', () => {
+it("a key's value is recognized as UTF-8 text, even if it was truncated in the middle of a character", () => {
   const bytes = new TextEncoder().encode('größe\r\n');
   expect(decodeIfText(bytes)).toBe('größe\r\n');
   expect(decodeIfText(bytes.subarray(0, 3))).toBeNull();

@@ -23,7 +23,7 @@ it.each([
   { electionTimeoutMs: 300, heartbeatMs: 50, roundTripMs: 1 },
   { electionTimeoutMs: 1000, heartbeatMs: 100, roundTripMs: 80 },
   { electionTimeoutMs: 3000, heartbeatMs: 300, roundTripMs: 1 },
-])('the simulated drill leader-alone passes at %j, and fails with five times the election timeout', (pace) => {
+])('the simulated drill that isolates the leader passes with %j, and fails with a 5x election timeout', (pace) => {
   const [text] = builtInDrills;
   const model = { ...defaultClusterModel(3), ...pace };
   const slow = { ...model, electionTimeoutMs: 5 * pace.electionTimeoutMs };
@@ -33,7 +33,7 @@ it.each([
   expect(judged.at(-1)).toMatchObject({ name: 'write gap', holds: false });
 });
 
-it("a simulated drill's write gap excludes the writers' timeout when successive leaders fail", () => {
+it("a simulated fault drill does not count the clients' own timeout as write downtime when one leader after another fails", () => {
   const steps = ['repeat: 5, steps: [{isolate: leader, for: 2 s}, {until: healthy}, {wait: 500 ms}]'];
   expect(simulate(steps, { rest: 'expect: {write gap: 2 failovers}' }).summary).toMatch(/^Passed/);
 });
@@ -46,12 +46,12 @@ it.each(['all, delay: 200 ms', 'follower, delay: 400 ms'])(
   },
 );
 
-it('a simulated drill without a load counts a 10 s stall in 27 s as about a third of calls failing', () => {
+it('a simulated fault drill without a configured load counts a 10 s stall in 27 s as about a third of requests failing', () => {
   const steps = ['wait: 5 s', 'stalled disk: all, for: 10 s', 'wait: 22 s'];
   expect(simulate(steps, { rest: 'expect: {errors: 10 %}' }).summary).toMatch(/^Failed: failed requests 3\d\b/);
 });
 
-it('a simulated drill counts writes that a slow link delivers after their timeout, and still passes', () => {
+it('a simulated fault drill counts writes that a slow link delivers after their timeout, and still passes', () => {
   const slow = simulate(['repeat: 8, steps: [{slow links: follower, delay: 3 s, for: 1 s}, {wait: 4 s}]']);
   expect(slow.figures.lateWrites).toBeGreaterThan(0);
   expect(slow.verdict).toBe('pass');
@@ -60,7 +60,7 @@ it('a simulated drill counts writes that a slow link delivers after their timeou
   expect(figures.lateWrites).toBe(0);
 });
 
-it('a simulated drill gives the same prediction for the same seed', () => {
+it('a simulated fault drill gives the same prediction for the same seed', () => {
   const run = (seed: number) => simulate(['kill: any, for: 1 to 2 s', 'until: healthy'], { seed });
   expect(run(7)).toEqual(run(7));
   expect(run(7).faults).not.toEqual(run(8).faults);
@@ -93,21 +93,21 @@ it.each(['slow links: all, delay: 40 ms', 'slow disk: all, delay: 100 ms', 'star
   },
 );
 
-it('a simulated drill includes abandoned calls in the p99 latency', () => {
+it('a simulated fault drill includes requests that the client gave up on in the p99 latency', () => {
   const rest = 'expect: {p99 latency: 1 s}';
   expect(
     simulate(['wait: 2 s', 'stalled disk: all, for: 4 s', 'wait: 4 s', 'power cut: all, for: 1 s'], { rest }).summary,
   ).toMatch(/^Failed: p99 latency/);
 });
 
-it('the simulated write gap after a leader pause grows with the election timeout', () => {
+it('the simulated write downtime after the leader is paused grows with the election timeout', () => {
   const gapMs = (electionTimeoutMs: number) =>
     simulate(['pause: leader, for: 20 s', 'until: writes'], { model: { electionTimeoutMs } }).figures.writeGapMs;
   expect(gapMs(300)).toBeLessThan(1000);
   expect(gapMs(3000)).toBeGreaterThan(2900);
 });
 
-it('a simulated drill adds, removes and replaces members', () => {
+it('a simulated fault drill adds, removes and replaces members', () => {
   const { steps } = simulate(['add: spare', 'remove: leader', 'replace: node-4']);
   expect(steps.at(-1)?.outcome).toBe('the members are node-2, node-3, node-5');
 });
@@ -118,25 +118,25 @@ it.each([
   ['abort: {leader changes: 0}', 'leader changes exceeded 0'],
   ['abort: {write gap: 2 s}', 'nothing was written for 2 s'],
   ['budget: 3 s', 'the steps took longer than the budget of 3 s'],
-])('a simulated drill with "%s" aborts with the reason only if that limit is exceeded', (rest, why) => {
+])('a simulated fault drill with "%s" aborts with the reason only if that limit is exceeded', (rest, why) => {
   const steps = ['kill: leader, for: 60 s', 'until: writes', 'kill: all, for: 60 s', 'until: writes'];
   expect(simulate(steps, { rest }).summary).toBe(`Aborted: ${why}.`);
   expect(simulate(['wait: 2 s'], { rest }).verdict).toBe('pass');
 });
 
-it('a simulated drill runs until the fault of its last step has ended', () => {
+it('a simulated fault drill runs until the fault of its last step has ended', () => {
   const rest = 'expect: {write gap: 5 s}';
   expect(simulate(['stalled disk: all, for: 10 s'], { rest }).summary).toMatch(/^Failed: write downtime/);
 });
 
-it('a simulated drill names the nodes that are down from the start', () => {
+it('the report of a simulated fault drill names the nodes that are down from the start', () => {
   const voters = defaultClusterModel(3).voters.map((voter, at) => ({ ...voter, isDown: at === 2 }));
   expect(simulate(['wait: 1 s'], { model: { voters } }).limits[0]).toMatch(
     /^These nodes are down in the cluster.*: node-3\.$/,
   );
 });
 
-it('a simulated drill accepts labels as targets, also those of a node that it adds', () => {
+it('a simulated fault drill selects target nodes by their labels, also a node that it has added', () => {
   const voters = defaultClusterModel(3).voters.map((voter, at) =>
     Object.assign(voter, { labels: { rack: `r${at + 1}` } }),
   );

@@ -23,7 +23,7 @@ async function ask(steps: string, variants?: WhatIfVariant[], { rest = '', model
   };
 }
 
-it('a what-if comparison finds that only five nodes keep writing after the loss of two', async () => {
+it('a what-if simulation of different cluster sizes finds that only five nodes keep writing after the loss of two', async () => {
   const { answers, stops } = await ask('failover: node-2; stop: "node-2, node-3", for: 2 s');
   expect(stops).toEqual({
     unchanged: 'yes',
@@ -36,7 +36,7 @@ it('a what-if comparison finds that only five nodes keep writing after the loss 
   expect([null, 2500, 9000].map((stoppedMs) => simulationWarnings({ stoppedMs }, answers).length)).toEqual([0, 0, 1]);
 });
 
-it("a what-if variant's leader replaces the leader that the drill chooses", async () => {
+it('a leader that is set for a what-if simulation overrides the leader that its fault drill chooses', async () => {
   const slow = { electionTimeoutMs: 2000 };
   const { answers, stops } = await ask('failover: node-2; isolate: node-2, for: 4 s', [
     slow,
@@ -46,14 +46,14 @@ it("a what-if variant's leader replaces the leader that the drill chooses", asyn
   expect(answers.map(({ figures }) => figures?.leaderChanges)).toEqual([1, 1, 0]);
 });
 
-it("a what-if run starts with all nodes up, and a smaller variant keeps the drill's named nodes", async () => {
+it('a what-if simulation starts with all nodes up, and one with fewer nodes keeps those that its fault drill names', async () => {
   const model = defaultClusterModel(5);
   for (const voter of model.voters.slice(2)) voter.isDown = true;
   const { stops } = await ask('kill: "node-4, node-5", for: 2 s', [{ nodes: 3 }], { model });
   expect(Object.values(stops)).toEqual(['no', 'yes']);
 });
 
-it('a what-if variant that cannot run reports the reason', async () => {
+it('a what-if simulation reports the reason if one of the compared configurations cannot run', async () => {
   const { stops } = await ask('isolate: node-2, for: 1 s', [
     { leader: 'node-9' },
     { electionTimeoutMs: 100 },
@@ -62,14 +62,14 @@ it('a what-if variant that cannot run reports the reason', async () => {
   expect(Object.values(stops).join('\n')).toMatch(/^no\n.*no voter node-9.*\n.*three heartbeats.*\nNot injected/);
 });
 
-it('an aborted what-if run reports its result as unknown, not as harmless', async () => {
+it('an aborted what-if simulation reports the effect of its faults as unknown, not as harmless', async () => {
   const { answers } = await ask('kill: all, for: 5 s', [], { rest: 'abort: {nodes down: 1}' });
   expect(answers.flatMap((one) => Object.values(whatIfResultColumns).map((cellOf) => cellOf(one))).join()).toMatch(
     /^unchanged,unknown,at least/,
   );
 });
 
-it('a what-if run that drops large packets has an unknown result unless the load sends some', async () => {
+it('a what-if simulation of dropped large packets has an unknown result unless its load sends large packets', async () => {
   const stopsWith = async (size: string) =>
     (
       await ask('drop large packets: all, size: 1000 B, for: 2 s', [], {
@@ -79,11 +79,11 @@ it('a what-if run that drops large packets has an unknown result unless the load
   expect([await stopsWith('2 KiB'), await stopsWith('100 B')]).toEqual(['yes', 'unknown']);
 });
 
-it('a what-if run does not report the sparse calls of a long drill as a write outage', async () => {
+it('a what-if simulation does not mistake the pauses between the sparse requests of a long fault drill for a write outage', async () => {
   expect((await ask('wait: 20 s', [], { rest: 'budget: 1 h' })).stops).toEqual({ unchanged: 'no' });
 });
 
-it('what-if variants parse from typed text, and invalid values are refused', () => {
+it('the configurations to compare in a what-if simulation are parsed from typed text, and invalid values are refused', () => {
   expect([parseVariantChange('election-timeout', '1.5s'), parseVariantChange('leader', ' Node-2')]).toEqual([
     { electionTimeoutMs: 1500 },
     { leader: 'node-2' },

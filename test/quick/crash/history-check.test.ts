@@ -16,15 +16,15 @@ const history = [put(10, 2), get(20, 2), put(30, 3), get(40, 3)];
 const event = { calledAt: 0, returnedAt: 50, revision: 4, isWrite: false };
 const readAt = (calledAt: number) => ({ calledAt, returnedAt: 60, revision: 3, isWrite: false });
 
-it('the history check accepts an older read that began before a watcher received a newer event', () => {
+it('the consistency checker accepts a read of an older value that began before a watcher received a newer event', () => {
   expect(() => assertRightHistory({ history, revisions: [event, readAt(49)] })).not.toThrow();
 });
 
-it('the history check rejects a read that misses an event which a watcher had already received', () => {
+it('the consistency checker rejects a read that misses an event which a watcher had already received', () => {
   expect(() => assertRightHistory({ history, revisions: [event, readAt(51)] })).toThrow('outdated revision');
 });
 
-it('the history check rejects a stale read as not linearizable', () => {
+it('the consistency checker rejects a stale read as not linearizable', () => {
   expect(() => assertRightHistory({ history: [...history, get(50, 2)], revisions: [event] })).toThrow(
     'not linearizable',
   );

@@ -40,7 +40,7 @@ function conditionRow(condition: HealthConditionName): string[] {
   ];
 }
 
-it('docs/reference/conditions.md has every condition and cause', async () => {
+it('docs/reference/conditions.md lists every health condition and incident cause that the code knows', async () => {
   const causeRows = Object.entries(causeCatalog).map(([name, { title }]) => [title, `\`${name}\``]);
   const generated = [
     `An alert is sent after ${formatDuration(DEFAULT_ALERT_AFTER_MS)}, unless the table gives another delay.`,

@@ -35,7 +35,7 @@ function offending(source: string): string[] {
     .filter((line) => COMMAND.test(line) || (OPTION.test(line) && !OTHER_PROGRAM.test(line)));
 }
 
-it("the engine's messages name no command or option of the command line", () => {
+it("the backend's messages, which the GUI also shows, name no command or option of the command line", () => {
   const files = globSync('**/*.ts', { cwd: engine }).filter((file) => !file.endsWith('.test.ts'));
   const found = files.flatMap((file) =>
     offending(readFileSync(join(engine, file), 'utf8')).map((line) => `${file}: ${line.trim()}`),
@@ -48,6 +48,6 @@ it.each([
   "'Read its report: synod drill report'",
   "'Take it away with remove-node.'",
   "'Agree to that with --accept-outage.'",
-])('the check for commands and options in messages flags %s', (text) => {
+])('the lint for CLI commands and options in backend messages flags %s', (text) => {
   expect(offending(text)).toHaveLength(1);
 });

@@ -115,7 +115,7 @@ describe('the references to code in ARCHITECTURE.md and docs/internals', () => {
     (page) => expect(unknownNamesIn(textOf(page))).toEqual([]),
   );
 
-  it('the code map lists only directories that exist', () => {
+  it('the documented map of the source tree lists only directories that exist', () => {
     const map = textOf('docs/internals/code-map.md').split('```')[1] as string;
     expect(map).toContain('\ncluster-node/\n');
     expect(unknownPathsInMap(map)).toEqual([]);
@@ -137,7 +137,7 @@ describe('the references to code in ARCHITECTURE.md and docs/internals', () => {
   });
 });
 
-it("the code map lists the engine's directories in the order that dependency-cruiser enforces", () => {
+it("the documented map of the source tree lists the backend's directories in the layer order that dependency-cruiser enforces", () => {
   const { forbidden } = createRequire(import.meta.url)('../../../.dependency-cruiser.cjs') as {
     forbidden: { name: string }[];
   };
@@ -151,7 +151,7 @@ it("the code map lists the engine's directories in the order that dependency-cru
   expect([...map.matchAll(/^ {4,6}([a-z/-]+)\//gm)].map(([, folder]) => folder)).toEqual(order);
 });
 
-it("each decision record's heading has the number in its file name", () => {
+it("each architecture decision record's heading has the number in its file name", () => {
   const decisions = tree.filter((path) => path.startsWith('docs/internals/adr/'));
   expect(decisions.length).toBeGreaterThan(0);
   for (const path of decisions)

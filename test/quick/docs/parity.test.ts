@@ -80,19 +80,19 @@ const onCommandLine = usedIn('electron/cli/**/*.ts');
 const all = [...calls, ...actions].sort();
 const listed = (reasons: object) => Object.keys(reasons).sort();
 
-it('the command line has every call and action of the console, apart from the listed exceptions', () => {
+it('the command line offers every API call and action that the GUI does, apart from the listed exceptions', () => {
   const has = (name: string) => onCommandLine.has(name) || equivalents.some(([one]) => one === name);
   expect(all.filter((name) => inConsole.has(name) && !has(name))).toEqual(listed(onlyInTheConsole));
 });
 
-it('the console has every call and action of the command line, apart from the listed exceptions', () => {
+it('the GUI offers every API call and action that the command line does, apart from the listed exceptions', () => {
   // The command palette has every action that the engine offers.
   const has = (name: string) =>
     inConsole.has(name) || name in actionKinds || equivalents.some(([, other]) => other === name);
   expect(all.filter((name) => onCommandLine.has(name) && !has(name))).toEqual(listed(onlyOnTheCommandLine));
 });
 
-it('every call and listed equivalent is used by the console or the command line', () => {
+it('every API call is used by the GUI or the command line, and each pair of calls listed as equivalent is used by both', () => {
   expect(equivalents.filter(([one, other]) => !inConsole.has(one) || !onCommandLine.has(other))).toEqual([]);
   expect(all.filter((name) => !inConsole.has(name) && !onCommandLine.has(name))).toEqual([]);
 });

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { runbookSchema, runbookTitles } from '../../../cluster-node/shared/contract/common/runbooks.ts';
 import { sectionsOf, textOf } from '../../fixtures/runbooks/page.ts';
 
-it('the runbook pages match the runbook names in the contract', () => {
+it("the manual's runbook pages match the runbook names that the API can refer to", () => {
   const pages = readdirSync(join(import.meta.dirname, '../../../docs/runbooks'));
   expect(pages.toSorted()).toEqual(runbookSchema.options.map((name) => `${name}.md`).toSorted());
 });

@@ -51,7 +51,7 @@ async function expectRoleOfChange(engine: Engine, request: object, role: Role) {
   expect(await outcomesOf(engine, 'changes.run', { request }), JSON.stringify(request)).toEqual(outcomes[role]);
 }
 
-it('the role gate admits each call for exactly the roles that may make it', async () => {
+it('the management API allows each call for exactly the user roles that may make it', async () => {
   const { engine } = await startIdleEngine();
   const expected = (Object.entries(expectedCallRoles) as [Role, string][]).flatMap(([role, lines]) =>
     lines
@@ -68,7 +68,7 @@ it('the role gate admits each call for exactly the roles that may make it', asyn
   }
 });
 
-it('the role gate admits each kind of change for exactly the roles that may make it', async () => {
+it('the management API allows each kind of cluster operation for exactly the user roles that may run it', async () => {
   const { engine } = await startIdleEngine();
   const expected = new Map<string, Role>([
     ...faultKinds.map((kind) => [kind, 'operator'] as const),
@@ -82,7 +82,7 @@ it('the role gate admits each kind of change for exactly the roles that may make
   for (const kind of ['unknown', 'constructor', undefined]) await expectRoleOfChange(engine, { kind }, 'admin');
 });
 
-it('the role gate requires an admin for requests with a command, a path or a safety override', async () => {
+it('the management API requires the admin role for requests with a shell command, a file path or a safety override', async () => {
   const { engine } = await startIdleEngine();
   const silence = { kind: 'silence' };
   for (const [request, role] of [
@@ -101,7 +101,7 @@ it('the role gate requires an admin for requests with a command, a path or a saf
   expect([roleToStop('drillRun'), roleToStop('clusterRestore')]).toEqual(['operator', 'admin']);
 });
 
-it('the role gate lets an operator accept only the risks that --yes accepts', async () => {
+it("a user with the operator role can accept only those risks of an operation that the CLI's --yes accepts without a further option", async () => {
   const { engine } = await startIdleEngine();
   for (const kind of riskKinds) {
     const input = { request: { kind: 'nodeRestart' }, accepted: { risks: [{ kind: 'interruption' }, { kind }] } };
@@ -110,7 +110,7 @@ it('the role gate lets an operator accept only the risks that --yes accepts', as
   }
 });
 
-it('an operator cannot save or run a drill that changes members, runs commands or probes URLs', async () => {
+it('a user with the operator role cannot save or run a fault drill that changes members, runs commands or probes URLs', async () => {
   const { as } = await startIdleEngine();
   const file = (rest: string) => ({ text: `name: mine\nsteps:\n  - ${rest}\n`, source: 'mine.yaml', replace: true });
   await as('operator').drills.save(file('isolate: leader\n    for: 5 s'));
@@ -130,7 +130,7 @@ it('an operator cannot save or run a drill that changes members, runs commands o
   }
 });
 
-it('an operator cannot replace or delete a drill that only an admin can save', async () => {
+it('a user with the operator role cannot replace or delete a fault drill that only an admin can save', async () => {
   const { as } = await startIdleEngine();
   const file = (step: string) => ({ text: `name: ours\nsteps:\n  - ${step}\n`, source: 'ours.yaml', replace: true });
   await as('admin').drills.save(file('replace: follower'));
@@ -141,7 +141,7 @@ it('an operator cannot replace or delete a drill that only an admin can save', a
   await as('operator').drills.delete({ name: 'ours' });
 });
 
-it("an open stream ends with an error when its caller's role is lowered", async () => {
+it("an open stream of the management API ends with an error when its user's role is lowered", async () => {
   const { clientOf } = await startIdleEngine();
   let person = personWith('admin');
   const prompts = await clientOf(() => person).prompts.watch();
@@ -156,7 +156,7 @@ it("an open stream ends with an error when its caller's role is lowered", async 
   await expect(fleet.next()).rejects.toMatchObject({ data: { kind: 'roleNeeded' } });
 });
 
-it('a browser relayed to the engine socket keeps its own role, while a direct client is the owner', async () => {
+it("a browser user who is relayed to the management process's unix socket keeps their own role, while a direct local client is an admin", async () => {
   const { engine, stateDir } = await startIdleEngine();
   onTestFinished((await openEngineSocket(engine, stateDir)).close);
   const guest = await connectToEngine(stateDir);

@@ -15,7 +15,7 @@ const withMarkedKeys = (facts: IncidentFacts) =>
     field === 'prefix' && typeof value === 'string' && value !== '' ? `/${MARKER} "a${value}` : value,
   ) as IncidentFacts;
 
-it('the viewer filter removes key names from real post-mortems, also in the format of 0.8.0', () => {
+it('a user with the viewer role sees no key names in real post-mortems, also in those stored by release 0.8.0', () => {
   const marked = recordNames()
     .filter((name) => /^app-|hugeRanges|burst|quota/.test(name))
     .map((name) => withMarkedKeys(readRecord(name).facts))
@@ -28,12 +28,12 @@ it('the viewer filter removes key names from real post-mortems, also in the form
   }
 });
 
-it('the viewer filter withholds the texts of an audit entry of an unknown kind', () => {
+it('a user with the viewer role does not see the texts of an audit entry of an unknown kind', () => {
   const entry = { kind: 'laterKind', title: MARKER, why: MARKER, outcome: MARKER, steps: [], commands: [] };
   expect(shown([{ nested: entry }])).not.toContain(MARKER);
 });
 
-it("the viewer filter withholds a failure's command and output, and keeps its advice", () => {
+it('a user with the viewer role sees the advice for a failure, but not its command and output', () => {
   const failure = { message: 'It failed.', command: MARKER, stderr: MARKER, nextStep: 'Set "quota" higher.' };
   expect(createViewerFilter()(failure)).toEqual({ ...failure, command: '[withheld]', stderr: '[withheld]' });
 });

@@ -11,13 +11,13 @@ import { barrierInSnapshot } from '../../../cluster-node/shared/formats/snapshot
 const GENERATION_ID = 'c-ywgtld73/2/1798442248377';
 const barrier = { generationKey: generationKeyOf(GENERATION_ID), ballot: 2049 };
 
-test('a barrier log entry of 0.6.0 decodes, and encodes to the same bytes', () => {
+test("a barrier entry, which fences off a deposed leader's writes, as release 0.6.0 logged it decodes, and encodes to the same bytes", () => {
   const entry = Buffer.from('01030000000054a7cd99000000000000000000000801', 'hex');
   expect(decodeBarrier(entry)).toEqual(barrier);
   expect(Buffer.from(encodeBarrier(barrier))).toEqual(entry);
 });
 
-test('both a node and a recovery read the barrier from a snapshot of 0.6.0', async () => {
+test("both a node and a disaster recovery read the barrier against a deposed leader's writes from a snapshot of release 0.6.0", async () => {
   const snapshot = Buffer.from(
     'AUAAAAABAAAAAQAAAAAAAAABAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAABYAAAAAAAAAAhIAAAAAAJnNp1QAAAAAAQgAAAAAAAAHFAAAAAAAAAAAAAAAAAAAAAAAAADqgLaG',
     'base64',

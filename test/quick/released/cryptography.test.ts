@@ -13,7 +13,7 @@ import keys from '../../fixtures/released/stored/4997cc13a-keys.json' with { typ
 
 const backup = join(import.meta.dirname, '../../fixtures/released/stored/4997cc13a-scheduled.backup');
 
-test.for(['x25519', 'postQuantum'] as const)('a backup of 0.8.0 decrypts with its %s key', async (kind) => {
+test.for(['x25519', 'postQuantum'] as const)('a backup of release 0.8.0 decrypts with its %s key', async (kind) => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'sy-released-age-'));
   const to = join(folder.path, 'plain');
   await decryptAgeFile({ path: `${backup}.age`, name: 'the backup' }, { identity: keys.age[kind], to });

@@ -8,7 +8,7 @@ import { keptInputsIn } from '../../../electron/engine/changes/generations/data-
 
 const stored = (name: string) => join(import.meta.dirname, '../../fixtures/released/stored', `4997cc13a-${name}`);
 
-test("a scheduled backup of 0.8.0 yields its cluster's settings, CA, revocations and destination", async () => {
+test("a scheduled backup of release 0.8.0 still provides its cluster's settings, CA, revoked certificates and backup destination", async () => {
   expect(await readBackup(stored('scheduled.backup'))).toMatchObject({
     clusterName: 'east',
     revision: 4,
@@ -30,7 +30,7 @@ test("a scheduled backup of 0.8.0 yields its cluster's settings, CA, revocations
   });
 });
 
-test('the disk copies kept by an interrupted recovery of 0.8.0 are still usable as sources', () => {
+test('the copies of node disks that an interrupted disaster recovery of release 0.8.0 kept can still be recovered from', () => {
   const parent = mkdtempSync(join(tmpdir(), 'sy-released-inputs-'));
   onTestFinished(() => rmSync(parent, { recursive: true }));
   const index = readFileSync(stored('recovery-sources.jsonl'), 'utf8');

@@ -31,17 +31,17 @@ function check({ files, ...order }: typeof of050) {
   return checkBackupChain(new FolderBackupStorage(folder), { ...order, known: null });
 }
 
-test('a backup and an archived log segment of 0.5.0 verify as an intact chain', async () => {
+test('a backup and an archived log segment written by release 0.5.0 pass verification as a history without gaps', async () => {
   const end = { slot: 71, revision: 1_000_000_048, untilUnixMs: Date.parse('2027-01-02T12:14:14.110Z') };
   expect(await check(of050)).toMatchObject({ kind: 'intact', chain: { end, lastWriter: 1 } });
 });
 
-test('a backup and an archived log segment of 0.6.0 verify as a chain with matching checksums', async () => {
+test('a backup and an archived log segment written by release 0.6.0 pass verification as a history without gaps, with matching checksums', async () => {
   const end = { slot: 74, revision: 1_000_000_044, checksum: 2_366_919_275_258_032 };
   expect(await check(of060)).toMatchObject({ kind: 'intact', chain: { end }, isJoined: true });
 });
 
-test.for([of050, of060])('a damaged log segment of $generationId fails its stored checksum', async (stored) => {
+test.for([of050, of060])('a damaged archived log segment of $generationId fails its checksum', async (stored) => {
   const segment = Object.keys(stored.files).find((name) => name.endsWith('.piece.age')) ?? '';
   const damaged = Buffer.from(stored.files[segment] ?? '', 'base64').fill(0, 100, 104);
   const files = { ...stored.files, [segment]: damaged.toString('base64') };

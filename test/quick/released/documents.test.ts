@@ -42,7 +42,7 @@ const of060 = { version: '0.6.0', clusterId: 'c-l5vki0jm', incidentId: 1, ...ope
 const of080 = open('4997cc13a');
 
 test.for([of050, of060])(
-  'a stored post-mortem of $version is read completely, without the flight records',
+  'a post-mortem stored by release $version is read completely, without the node recordings it came from',
   async ({ store, written, incidentId }) => {
     const postMortems = new PostMortems({
       store,
@@ -64,12 +64,12 @@ test.for([of050, of060])(
   },
 );
 
-test('the progress of an incident search that 0.5.0 stored is still read', () => {
+test("the position up to which release 0.5.0 had searched the nodes' recordings for incidents is still read", () => {
   const { store, clusterId, written } = of050;
   expect(new IncidentSearchProgress(store, clusterId).read()).toMatchObject(written('incidentsSearched'));
 });
 
-test('a restore rehearsal of 0.5.0 still counts as current while the backup settings are unchanged', () => {
+test('a trial restore that release 0.5.0 recorded still counts as up to date while the backup settings are unchanged', () => {
   const { store, clusterId, written } = of050;
   const backups = {
     recipients: ['age1j53hh73g8km6tejsmsjut2l8ym527xn4xlpu7yv89ruy9l3lfgnqxmtans'],
@@ -98,7 +98,7 @@ test('the membership history that 0.6.0 stored for the charts is still read', ()
   expect(membershipsOf({ store, clock }, clusterId)).toMatchObject(written('memberships'));
 });
 
-test('an incident of 0.8.0 keeps the causes of its symptoms', () => {
+test('an incident stored by release 0.8.0 is read with the diagnosed cause of each of its symptoms', () => {
   const written = of080.rows.filter(({ kind }) => kind === 'incident').map(({ doc }) => doc);
   new IncidentStore(of080.store).change(({ symptoms }) => {
     expect(symptoms).toHaveLength(written.length);
@@ -106,6 +106,6 @@ test('an incident of 0.8.0 keeps the causes of its symptoms', () => {
   });
 });
 
-test('the console remembers whether a lost cluster of 0.8.0 had authentication', () => {
+test('the console still reads from the state of release 0.8.0 whether a cluster that is now lost had authentication enabled', () => {
   expect(lastSeenOf(of080.store, 'c-ncfto1wo')).toEqual({ isAuthEnabled: false });
 });

@@ -36,19 +36,22 @@ test.for([
   ['tens', TEN_SECONDS_TIER, LATER, 3, 7],
   // The unfinished minute is combined from the stored seconds.
   ['seconds', MINUTES_TIER, LATER + 60, 5, 5],
-] as const)('the tier "%s" of a history.db of 0.5.0 keeps its minima and maxima', ([, tier, at, low, high]) => {
-  const expected = {
-    'n-aaaaaaaa/watchers': [low, high],
-    'n-aaaaaaaa/keys': [1000 * low, 1000 * high],
-    'c-aaaaaaaa/clientService': [2, 2],
-    'h-aaaaaaaa/load1': [low / 2, high / 2],
-  };
-  const open = (subjectId: number) => file.open(tier.name, subjectId);
-  const steps = file.reader.steps(Object.keys(expected), { from: at, to: at, tier, mean: false, open });
-  expect(Object.fromEntries([...steps].map(([key, values]) => [key, [...values]]))).toEqual(expected);
-});
+] as const)(
+  'the "%s" metrics in a history.db of release 0.5.0 keep their minima and maxima',
+  ([, tier, at, low, high]) => {
+    const expected = {
+      'n-aaaaaaaa/watchers': [low, high],
+      'n-aaaaaaaa/keys': [1000 * low, 1000 * high],
+      'c-aaaaaaaa/clientService': [2, 2],
+      'h-aaaaaaaa/load1': [low / 2, high / 2],
+    };
+    const open = (subjectId: number) => file.open(tier.name, subjectId);
+    const steps = file.reader.steps(Object.keys(expected), { from: at, to: at, tier, mean: false, open });
+    expect(Object.fromEntries([...steps].map(([key, values]) => [key, [...values]]))).toEqual(expected);
+  },
+);
 
-test('an opened history.db of 0.5.0 keeps its schema version, so that a downgrade can read it', () => {
+test('opening a metric history file of release 0.5.0 keeps its schema version, so that a downgrade can read it', () => {
   using database = new DatabaseSync(path, { readOnly: true });
   expect([file.notice, database.prepare('PRAGMA user_version').get()?.['user_version']]).toEqual([null, 2]);
 });

@@ -34,7 +34,7 @@ describe.for(['home', 'system'] as const)("a node's files that 0.8.0 installed i
     expect(planHost(desired(place, { onHost }), host).map(targetOfStep)).toEqual([]);
   });
 
-  test('lose their obsolete lines in an upgrade, whose plan does not show those lines', () => {
+  test("lose their obsolete lines in an upgrade, and the upgrade's preview does not show those lines", () => {
     const host = installed();
     const steps = planHost(desired(place, { cluster: { ...cluster, releaseVersion: '0.9.0' } }), host);
     expect(steps.map(({ diff }) => diff).join()).not.toMatch(OBSOLETE);

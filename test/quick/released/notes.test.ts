@@ -137,7 +137,7 @@ test.for(Object.entries(notes))('%s in the format of 0.2.0 is read completely', 
   expect(await read(JSON.stringify(note))).toMatchObject(note);
 });
 
-test('peers.json of 0.2.0 passes its checksum', () => {
+test("a node's peers.json written by release 0.2.0 still passes its checksum", () => {
   const disks = {
     2: { incarnation: 'ce80f344d82599c2', syncedUpTo: 28 },
     3: { incarnation: '7835cd65e5d17542', syncedUpTo: 28 },
@@ -180,29 +180,29 @@ test("an operation's lock file of 0.2.0 still yields its owner", () => {
   expect(parseOperationLockOwner(JSON.stringify({ ...lock, owner }))).toMatchObject(owner);
 });
 
-describe('the state files of 0.3.0', () => {
+describe('among the node state files written by release 0.3.0,', () => {
   const logNotes = new LogComparisonFiles(folder, { warn: () => undefined });
 
-  test('an entry of alerts.json keeps its finding and cause', () => {
+  test('an entry of alerts.json is read with the problem that it is about and its cause', () => {
     const added = { finding: 'noQuorum', cause: 'diskFull', recurredAtUnixMs: AT };
     expect(alertSchema.parse({ ...notes['an entry of alerts.json']?.note, ...added })).toMatchObject(added);
   });
 
-  test('differs-at and differs-from yield the slots at which logs diverged', async () => {
+  test("differs-at and differs-from are read as the slots at which the nodes' logs diverged", async () => {
     write('differs-at', '17\n');
     write('differs-from', '2 17\n3 19\n');
     expect(await logNotes.readOddAt()).toBe(17);
     expect(Object.fromEntries(await logNotes.readDiffering())).toEqual({ 2: 17, 3: 19 });
   });
 
-  test('the checksums file yields log checksums from before the snapshot', async () => {
+  test("the checksums file provides the log's checksums for slots before the snapshot", async () => {
     write('checksums', Buffer.from('0000401bc5e8e2410000000000001c400000000000488f400000000000489f40', 'hex'));
     const checksums = new LogChecksums();
     checksums.begin(8, 2002, await logNotes.readChecksums());
     expect(checksums.at(7)).toBe(1001);
   });
 
-  test('known-disks.latest exposes a peer that runs on an older copy of its disk', async () => {
+  test('known-disks.latest still lets a node detect a peer that runs on an older copy of its disk', async () => {
     write('peers.json', '{"disks":{"2":{"incarnation":"ce80f344d82599c2","syncedUpTo":28}},"crc":3405209901}\n');
     write(
       'known-disks.latest',
@@ -213,13 +213,13 @@ describe('the state files of 0.3.0', () => {
     expect(disks.follow(2, 40)).toBeNull();
   });
 
-  test('the superseded marker keeps the node from starting', async () => {
+  test('the marker that a disaster recovery has replaced the node still keeps it from starting', async () => {
     write('superseded', `c-ywgtld73/2/${AT}\n`);
     await expect(checkDataNotSuperseded(folder, 'c-ywgtld73')).rejects.toThrow(SupersededError);
   });
 });
 
-test('devices.json of 0.4.0 is read whole', async () => {
+test("a host's devices.json written by release 0.4.0 is read without losing a field", async () => {
   const devices = {
     dataDir: '/var/lib/synod/n-hwtmxjes/data',
     layers: [
@@ -243,7 +243,7 @@ test('devices.json of 0.4.0 is read whole', async () => {
   expect(await fromFile(readSavedDevices)(JSON.stringify({ formatVersion: 1, devices }))).toMatchObject(devices);
 });
 
-test('former-quorum.json of 0.8.0 still records that the former majority has returned', ({ onTestFinished }) => {
+test("a node still reads 0.8.0's marker that the majority given up as lost has returned", ({ onTestFinished }) => {
   const stateDir = mkdtempSync(join(tmpdir(), 'synod-former-'));
   onTestFinished(() => rmSync(stateDir, { recursive: true }));
   writeFileSync(join(stateDir, 'former-quorum.json'), '"c-00000001/2/1798442248377"');
@@ -252,10 +252,10 @@ test('former-quorum.json of 0.8.0 still records that the former majority has ret
   expect(openFormerQuorumDetector({ loaded, logger: console }).hasReturned).toBe(true);
 });
 
-describe('the state files of 0.5.0', () => {
+describe('among the node state files written by release 0.5.0,', () => {
   const logger = { warn: () => expect.unreachable('a warning') };
 
-  test('client-limits.json still limits its clients', () => {
+  test('client-limits.json still rate-limits the clients that it lists', () => {
     const stored =
       '{"atUnixMs":1798442248377,"orders":[{"client":"billing","rate":100,"ttlMs":3600000,"version":1798442243377,"ageMs":5000},{"client":"apps at 10.0.0.7","rate":0,"ttlMs":60000,"version":1798442248377,"ageMs":0}]}';
     const limits = new ClientLimits(
@@ -271,7 +271,7 @@ describe('the state files of 0.5.0', () => {
     expect(limits.blocks({ address: '10.0.0.7', certificate: 'apps', user: null })).toBe(true);
   });
 
-  test('compaction.json has the ages of revisions', () => {
+  test('compaction.json still provides the ages of revisions for automatic compaction', () => {
     write(
       'compaction.json',
       '{"formatVersion":1,"generationId":"c-ywgtld73","savedAtUnixMs":1798442248377,"ages":[{"revision":4,"ageMs":60000},{"revision":9,"ageMs":0}]}',
@@ -295,7 +295,7 @@ describe('the state files of 0.5.0', () => {
     expect(crashes.repeated()).toEqual({ count: 3, withinMs: 20_000, last: 'It was killed.' });
   });
 
-  test('lease-grantors names the client of a lease in the snapshot', async () => {
+  test('lease-grantors still tells which client granted a lease that is in the snapshot', async () => {
     const snapshot = [
       'AUAAAAABAAAAAQAAAAAAAAABAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAADYAAAAAAAAAAhIAAAABAAcAAAAAAAAAAQAAAAAAAAADCAAAAAEAAAAAAAAACBgAAAAHAAAAAAAAADwAAAAAAAAAAQAAAAAAAAA=',
       'BxQAAAAAAAAAAAAAAAAAAAAAAAAAcwxcww==',
@@ -311,8 +311,8 @@ describe('the state files of 0.5.0', () => {
   });
 });
 
-describe('the state files of 0.6.0', () => {
-  test('the exits file distinguishes crashes from a requested kill', async () => {
+describe('among the node state files written by release 0.6.0,', () => {
+  test('the file of process exits still distinguishes crashes from a requested kill', async () => {
     write('exits', 'killing\n1798442228 KILL\n1798442238 KILL\n1798442248 5\n');
     expect(await readExitFile(join(folder, nodeLayout.exits))).toEqual([
       { atUnixMs: 1_798_442_228_000, status: 'requested' },
@@ -321,12 +321,12 @@ describe('the state files of 0.6.0', () => {
     ]);
   });
 
-  test('an entry of alerts.json keeps its advice', () => {
+  test('an entry of alerts.json is read with its repair advice', () => {
     const added = { advice: { cause: 'The disk is full.', text: 'Free space.', runbook: 'disk-full' } };
     expect(alertSchema.parse({ ...notes['an entry of alerts.json']?.note, ...added })).toMatchObject(added);
   });
 
-  test("a backup's metadata keeps its checksum and the point where its history forked", () => {
+  test("a backup's metadata is read with its checksum and the point where a restore forked its history", () => {
     const point = { slot: 9, revision: 4, untilUnixMs: AT - 2000, checksum: 1001, historyId: 'c-ywgtld73' };
     const added = {
       slot: 12,
@@ -340,19 +340,19 @@ describe('the state files of 0.6.0', () => {
   });
 });
 
-describe('the state files of 0.8.0', () => {
+describe('among the node state files written by release 0.8.0,', () => {
   test("the authentication marker and the crontab's boot script keep their file names", () => {
     expect(nodeLayout).toMatchObject({ authMarker: 'auth-enabled', bootScript: 'start-at-boot.sh' });
   });
 
-  test("duties.json keeps a standby's source and its key", () => {
+  test('duties.json still provides the cluster that a standby replicates from, and the TLS key for it', () => {
     const source = { name: 'east', clusterId: 'c-ilkym0yc', etcdClusterId: '5801760391051603795' };
     const standby = { ...source, endpoints: ['https://192.0.2.1:2379'], ca: 'a CA', cert: 'a certificate' };
     const stored = { duties: { revision: 1, standby }, secrets: { 'standby/key': 'a key' } };
     expect(parseDuties(JSON.stringify({ formatVersion: 1, ...stored }))).toMatchObject(stored);
   });
 
-  test("a backup's metadata keeps its number of revoked certificates", () => {
+  test("a backup's metadata is read with its number of revoked certificates", () => {
     const note = { ...notes['the note of a scheduled backup']?.note, revocations: 1 };
     expect(backupMetadataSchema.parse(note)).toMatchObject(note);
   });

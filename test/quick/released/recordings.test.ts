@@ -24,7 +24,7 @@ function commandsOf(command: Command, path = 'synod', above: readonly string[] =
 
 const today = new Set(commandsOf(createCliProgram('0', {})));
 
-describe('the previous release', () => {
+describe('the CLI of the previous release', () => {
   const { surface, outcomes } = readRecording();
   const calls = readCalls().filter((step) => 'name' in step);
 
@@ -32,11 +32,11 @@ describe('the previous release', () => {
     expect(surface.filter((entry) => !today.has(entry))).toEqual([]);
   });
 
-  test('has a recorded outcome for each call in calls.txt', () => {
+  test('has a recorded exit code and output for each command line in the compatibility list calls.txt', () => {
     expect(outcomes.map(({ call }) => call)).toEqual(calls.map(({ name }) => name));
   });
 
-  test('has no command without a line in calls.txt', () => {
+  test('has no command that the compatibility list calls.txt leaves out', () => {
     const commands = surface.filter((entry) => /^synod( [a-z][a-z-]*)+$/.test(entry));
     const lines = calls.map(({ words }) => `synod ${words.join(' ')} `);
     expect(commands.filter((command) => !lines.some((line) => line.startsWith(`${command} `)))).toEqual([]);
@@ -79,11 +79,11 @@ describe('the JSON fields that the manual promises to scripts', () => {
     ]);
   }
 
-  test("are the only fields in the previous release's recording", () => {
+  test('are the only fields kept in the recorded CLI output of the previous release', () => {
     expect(outcomes.map(withPromisedFields)).toEqual(outcomes);
   });
 
-  test("each appear in the previous release's recording or in the current contract", () => {
+  test('each appear in the recorded CLI output of the previous release or in the current API schema', () => {
     const missing = promised.flatMap(({ commands, paths }) =>
       (commands.length === 0 ? [null] : commands).flatMap((command) => {
         const known = knownPathsOf(command);
@@ -132,7 +132,7 @@ describe('the comparison of JSON output with the previous release', () => {
     [{ took: '5' }, 'took number is string'],
     [{ last: { state: 'over' } }, "last.state 'done' is 'over'"],
     [{ nodes: [{ standing: 'voter' }] }, 'nodes[].name is missing'],
-  ] as const)('reports the change %j, even for a call marked as measured', ([change, found]) => {
+  ] as const)('reports the difference %j, even for a command that shows measurements', ([change, found]) => {
     expect([breaks(change), breaks(change, ['measured'])]).toEqual([[found], [found]]);
   });
 
@@ -140,7 +140,7 @@ describe('the comparison of JSON output with the previous release', () => {
     [{ last: null }, 'last object is null'],
     [{ nodes: [] }, 'nodes[] is missing'],
     [{ nodes: [{ name: 'a', standing: 'learner' }] }, "nodes[].standing 'voter' is 'learner'"],
-  ] as const)('reports the change %j, unless the call is marked as measured', ([change, found]) => {
+  ] as const)('reports the difference %j, unless the command shows measurements', ([change, found]) => {
     expect([breaks(change), breaks(change, ['measured'])]).toEqual([[found], []]);
   });
 

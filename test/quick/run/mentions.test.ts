@@ -49,7 +49,7 @@ async function check(files: Record<string, string>) {
   );
 }
 
-it('a mention of an old release fails the check, except in migrations, the upgrade guard and tests', async () => {
+it('the lint rejects source code that mentions an old release number, except in migrations, the upgrade guard and tests', async () => {
   const text = '\n// Missing in 0.7.0.\n';
   const allowed = {
     'electron/engine/migrations/a.ts': text,

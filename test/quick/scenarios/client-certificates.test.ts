@@ -59,7 +59,7 @@ async function startPort() {
   };
 }
 
-it("a node warns of an open connection's expiring or expired certificate, unless it is a console's", async () => {
+it("a node warns of an expiring or expired certificate on an open client connection, unless it is the management console's", async () => {
   const port = await startPort();
   await port.open(await certificateFor(100));
   await port.open(await certificateFor(100, { name: CONSOLE_USER }));
@@ -72,7 +72,7 @@ it("a node keeps a client certificate's expiry warning for a day after the clien
   expect([port.dueOn(1), port.dueOn(1.1)]).toEqual([['app'], []]);
 });
 
-it('an expiry warning ends at the renewal, unless another instance still uses the old certificate', async () => {
+it("a node's warning of an expiring client certificate ends at its renewal, unless another client instance still uses the old one", async () => {
   const port = await startPort();
   const [old, renewed] = [await certificateFor(2), await certificateFor(400)];
   for (const expected of [[], ['app']]) {
@@ -83,7 +83,7 @@ it('an expiry warning ends at the renewal, unless another instance still uses th
   expect(port.dueOn(0.02)).toEqual([]);
 });
 
-it('an expiry warning ends when the certificate is revoked, but not at other trust store changes', async () => {
+it("a node's warning of an expiring client certificate ends when that is revoked, but not at other trust store changes", async () => {
   const port = await startPort();
   const pair = await certificateFor(2);
   await port.visit(pair);
@@ -102,7 +102,7 @@ it('a node warns of a short-lived certificate only if a client presents it short
   expect(port.dueOn(1.9)).toEqual(['app']);
 });
 
-it('a node warns of a client CA that expires before its certificate, until the CA is removed', async () => {
+it('a node warns of a client CA that expires before the client certificate that it signed, until the CA is removed', async () => {
   const port = await startPort();
   const issuer = await createCertificateAuthority('c-bbbbbbbb', inDays(-3640));
   port.trust({ clientCas: [issuer.certificate] });

@@ -30,7 +30,7 @@ beforeEach(async () => {
 });
 afterEach(() => server.close(10));
 
-test('a node counts failed comparisons, deletions and empty reads by key prefix', async () => {
+test("a node's client statistics count failed transaction comparisons, deletions and empty reads by key prefix", async () => {
   for (let attempt = 0; attempt < 3; attempt++) await create('app/a', {});
   await ask('kv/range', { key: btoa('app/a') });
   await ask('kv/deleterange', { key: btoa('app/a') });
@@ -41,7 +41,7 @@ test('a node counts failed comparisons, deletions and empty reads by key prefix'
   expect(node.meter.endSecond().figures).toMatchObject({ failedComparisons: 0, emptyReads: 0 });
 });
 
-test("failed attempts to take a single-key lock count as contention, with the holder's revision", async () => {
+test("a node's client statistics count failed attempts to take a single-key lock as contention, with the holder's revision", async () => {
   for (const lease of [1, 2, 2]) await create('locks/a', { lease });
   expect(counted()).toEqual(['busyLocks locks/ 2']);
   expect(node.meter.traffic(0).conflicts).toMatchObject([{ kind: 'heldLock', revision: 2, count: 2 }]);
@@ -62,7 +62,7 @@ test.for([
   { who: 'holds the lock itself', leases: [1], isReleased: true, expected: ['deletedKeys jobs/ 1'] },
   { who: 'stops watching its own lock', leases: [1], expected: [] },
   { who: 'stands for election', leases: [1, 2], value: btoa('me'), expected: [] },
-])('lock waits are counted correctly for a client that $who', async ({ leases, value, isReleased, expected }) => {
+])('a node counts lock waits correctly for a client that $who', async ({ leases, value, isReleased, expected }) => {
   const first = { key: btoa('jobs/'), range_end: btoa('jobs0'), limit: 1, sort_target: 'CREATE', sort_order: 'ASCEND' };
   for (const lease of leases) await create(`jobs/${lease}`, { lease, value }, { request_range: first });
   const gone = new AbortController();

@@ -54,12 +54,12 @@ test.for<[string, object]>([
   ['election/resign', { leader }],
   ['auth/role/add', { name: 'app' }],
   ['maintenance/alarm', { action: 'ACTIVATE', alarm: 'NOSPACE' }],
-])('the proposal of %s %j is notified when its client disconnects', async ([path, body]) => {
+])('the pending Paxos proposal for %s %j is told when its client disconnects', async ([path, body]) => {
   const { giveUp } = await serve();
   expect(await giveUp(path, body)).toMatch(/cancelled|timedOut/);
 });
 
-test("the gateway takes a write's deadline from Grpc-Timeout", async () => {
+test("the HTTP/JSON gateway takes a write's deadline from the Grpc-Timeout header", async () => {
   const { node, port } = await serve();
   const propose = node.propose.bind(node);
   const timeouts: unknown[] = [];

@@ -38,7 +38,7 @@ test('Health/Watch streams each status change, and stays open for an unknown ser
   expect([unknown.received, unknown.status]).toEqual([[{ status: Status.SERVICE_UNKNOWN }], null]);
 });
 
-test('blocking a client neither refuses nor ends its Health/Watch streams', async () => {
+test('a client that an operator has blocked can still open and keep gRPC Health/Watch streams', async () => {
   const { node, server, watch } = await serve();
   const before = watch();
   await before.next();

@@ -33,11 +33,11 @@ const AGREED = [
 /** In these trials, nodes without a peer link could still reach each other's client ports. */
 const OPEN_CLIENT_PORTS = new Set(['oneWay+slowDisk', 'field-corruptPackets']);
 
-it('every name in the AGREED list has a flight record', () => {
+it('every incident on the list of those where status, alerts and post-mortem must agree exists as a recording', () => {
   expect(recordNames()).toEqual(expect.arrayContaining(AGREED));
 });
 
-it.each(recordNames())('%s: status, alerts and post-mortem name no wrong cause, and agree if listed', async (name) => {
+it.each(recordNames())('incident %s: status, alerts and post-mortem blame no wrong cause', async (name) => {
   const { facts, truths } = readRecord(name);
   const { named, everNamed } = await replayReaders(facts, { areClientPortsOpen: OPEN_CLIENT_PORTS.has(name) });
   const causes: unknown[] = truths.map(({ cause }) => cause);
@@ -52,7 +52,7 @@ it.each(recordNames())('%s: status, alerts and post-mortem name no wrong cause, 
 it.each([
   ['long-frozenMajority', 'paused'],
   ['long-farHosts', 'linkSlow'],
-])('replaying %s past its repair gives one incident with the cause %s', async (name, cause) => {
+])('replaying the recording %s past its repair gives one incident with the cause %s', async (name, cause) => {
   const { facts } = readRecord(name);
   const toUnixMs = Math.min(...facts.nodes.map(({ samples }) => samples.at(-1)?.atUnixMs ?? 0));
   expect(toUnixMs).toBeGreaterThan(facts.toUnixMs);

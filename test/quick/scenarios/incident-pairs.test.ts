@@ -18,8 +18,8 @@ const causesOf = ({ causes }: JoinedTrouble, other: JoinedTrouble) =>
   causes.filter((one) => !other.causes.includes(one));
 const describeIncident = ({ title, cause }: Incident) => `${title}: ${cause?.name}`;
 
-describe(`seed ${SEED}`, () => {
-  it.each(pairs)('%s and then %s: no reader gives the second trouble the cause of the first', (one, other) => {
+describe(`two recorded faults replayed together (seed ${SEED})`, () => {
+  it.each(pairs)('%s and then %s: no status, alert or incident blames the second on the first', (one, other) => {
     const first = troubleOf(one);
     for (const pauseMs of PAUSES_MS) {
       const second = troubleOf(other, first.toUnixMs + pauseMs);
@@ -38,7 +38,7 @@ describe(`seed ${SEED}`, () => {
     }
   });
 
-  it.each(pairs)('%s and %s at once: an incident has a cause that can explain its leading condition', (one, other) => {
+  it.each(pairs)('%s and %s at once: a cluster-side incident is never blamed on clients', (one, other) => {
     const first = troubleOf(one);
     const { incidents } = replayJoined([first, troubleOf(other, first.fromUnixMs)]);
     const isOfClients = ({ kind }: Incident) => kind === 'clientsImpaired' || kind === 'clientsNotServed';

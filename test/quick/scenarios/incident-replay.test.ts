@@ -24,7 +24,7 @@ const PLAIN: ReadonlySet<string | null> = new Set<CauseName>([
 /** The status may name a cause for this long after the post-mortem dates its end. */
 const MAX_LAG_MS = 2000;
 
-it.each(recordNames())('replaying %s keeps its true causes, and status and alerts match the post-mortem', (name) => {
+it.each(recordNames())('replaying incident %s finds its true causes, in post-mortem, status and alerts', (name) => {
   const { facts, truths, found: before } = readRecord(name);
   const findings = explainIncident(facts).causes;
   const causes = findings.map(({ cause, nodeIds, explains }) => ({
@@ -80,7 +80,7 @@ it('the post-mortem attributes random packet loss to a lossy link, not to a wron
   expect(explainIncident(readRecord('lossy').facts).causes).toMatchObject([{ cause: 'linkLossy', explains: true }]);
 });
 
-it('the status blames the pause when a just-resumed node has no contact with the leader', () => {
+it('the status blames a process pause, not the network, when a just-resumed node has no contact with the leader', () => {
   const causes = [...liveSecondsOf(readRecord('repeatedFreezes@leader').facts)].flatMap(({ status }) =>
     healthVerdictOf(status).findings.flatMap((one) => (one.condition === 'nodeCutOff' ? [one.diagnosis?.name] : [])),
   );

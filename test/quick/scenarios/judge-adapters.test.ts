@@ -373,7 +373,7 @@ const observers = {
   },
 };
 
-it.each(healthConditionNames)('the condition %s is raised by exactly the expected kinds of evidence', (name) => {
+it.each(healthConditionNames)('console, recordings and alerts detect the problem %s, except for known gaps', (name) => {
   const example = examples[name];
   const { nodes = [], known, gaps = {} } = example;
   const plain = observedExample({ voters: 3, change: Object.fromEntries(nodes.map((change, at) => [at + 1, change])) });

@@ -46,7 +46,7 @@ test("a no-quorum alert includes the nodes' last errors, both when it fires and 
   ]);
 });
 
-test('an incident keeps an error after the node has stopped reporting it, and passes it to its post-mortem', () => {
+test("an incident keeps a node's error message after the node has stopped reporting it, and passes it to its post-mortem", () => {
   const log = new IncidentLog();
   const silent: Change = { sample: { activeAlarms: [{ ...alarm, lastError: undefined }], votes: false } };
   for (let second = 18; second < 40; second++) {
@@ -71,13 +71,13 @@ test("a post-mortem's summary, sections and Markdown all show the error with whi
   expect(postMortemMarkdown(explanation, { cluster: 'orders', timeZone: 'UTC' })).toContain(`- ${line}`);
 });
 
-test('a post-mortem without a cause lists the errors of the events in its period, and no others', () => {
+test('a post-mortem that finds no cause lists the node errors from its period, and no others', () => {
   for (const second of [5, 25])
     node(1).events.push({ atUnixMs: at(second), kind: 'new', text: '', lastError: `E${second}` });
   expect(explainIncident(facts)).toMatchObject({ causes: [], lastErrors: [{ nodes: ['node-1'], text: 'E25' }] });
 });
 
-test('a bundle without addresses replaces the addresses and the quoted names in an error', () => {
+test('a support bundle that is to hide addresses replaces the addresses and the quoted names in an error message', () => {
   const part = {
     schema: lastErrorsSchema,
     value: [{ nodes: ['node-1'], text: 'user "shop" at 10.1.2.3 was refused' }],
@@ -89,7 +89,7 @@ test('a bundle without addresses replaces the addresses and the quoted names in 
   expect(textWith(true)).not.toContain('10.1.2.3');
 });
 
-test('the status calls a fatal signal a crash, shows its fatal line, and sends nobody to look for a sender', () => {
+test("the status calls a node's fatal signal a crash, shows its fatal log line, and does not advise looking for who sent the signal", () => {
   const service = {
     state: 'restarting',
     pid: null,

@@ -102,16 +102,19 @@ test('a client that renews 120 leases in turn keeps them while distant clients c
 test.for([
   { about: 'for its share of the connections', atOnce: 1 },
   { about: 'in bursts that fill the node', atOnce: 20 },
-])("a dead holder's lease expires on time while another client is refused $about", async ({ atOnce }) => {
-  const { node, port, runUntil, call } = await serve(32);
-  await call('lease/grant', { ID: 1, TTL: TTL_MS / 1000 });
-  const grantedMs = performance.now();
-  const refusals = vi.spyOn(node.meter, 'onHandshakeRefused');
-  while (node.machine.leases.size > 0) {
-    const retryAtMs = performance.now() + 100 * atOnce;
-    for (let leaked = 0; leaked < atOnce; leaked++) connectNeighbour(port);
-    await runUntil(() => performance.now() >= retryAtMs || node.machine.leases.size === 0);
-  }
-  expect(refusals).toHaveBeenCalledWith(host, 'overLimit');
-  expect(performance.now() - grantedMs).toBeLessThan(TTL_MS + 1000);
-});
+])(
+  "a dead holder's lease expires on time while another client's connections are refused $about",
+  async ({ atOnce }) => {
+    const { node, port, runUntil, call } = await serve(32);
+    await call('lease/grant', { ID: 1, TTL: TTL_MS / 1000 });
+    const grantedMs = performance.now();
+    const refusals = vi.spyOn(node.meter, 'onHandshakeRefused');
+    while (node.machine.leases.size > 0) {
+      const retryAtMs = performance.now() + 100 * atOnce;
+      for (let leaked = 0; leaked < atOnce; leaked++) connectNeighbour(port);
+      await runUntil(() => performance.now() >= retryAtMs || node.machine.leases.size === 0);
+    }
+    expect(refusals).toHaveBeenCalledWith(host, 'overLimit');
+    expect(performance.now() - grantedMs).toBeLessThan(TTL_MS + 1000);
+  },
+);

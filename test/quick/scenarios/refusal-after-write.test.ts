@@ -16,23 +16,26 @@ test.for([
   { lease: 0n, recovers: false, keys: 1, message: UNKNOWN },
   { lease: 0n, recovers: true, keys: 0, message: RETRY },
   { lease: 1n, recovers: false, keys: 1, message: RETRY },
-])('a failed lock call is retriable unless it leaves an orphan key (lease $lease, recovers $recovers)', async (row) => {
-  const port = new SingleMachinePort();
-  await port.propose({ kind: 'leaseGrant', request: { ID: 1n, TTL: 60n } });
-  const queue = new LockQueue(port, caller);
-  const name = Buffer.from('jobs');
-  const { signal } = new AbortController();
-  const holder = await queue.enter({ name, lease: 0n }, signal);
-  const placed = Promise.withResolvers<void>();
-  const waiter = queue.enter({ name, lease: row.lease }, signal, placed.resolve);
-  await placed.promise;
-  vi.spyOn(port, 'readBarrier').mockImplementation(() => {
-    if (!row.recovers) port.failure = slowDisk;
-    return Promise.reject(slowDisk);
-  });
-  await Promise.all([expect(waiter).rejects.toThrow(row.message), queue.leave(holder)]);
-  expect(port.machine.keyCount).toBe(row.keys);
-});
+])(
+  'a failed Lock call is retriable unless it leaves a key behind forever (lease $lease, recovers $recovers)',
+  async (row) => {
+    const port = new SingleMachinePort();
+    await port.propose({ kind: 'leaseGrant', request: { ID: 1n, TTL: 60n } });
+    const queue = new LockQueue(port, caller);
+    const name = Buffer.from('jobs');
+    const { signal } = new AbortController();
+    const holder = await queue.enter({ name, lease: 0n }, signal);
+    const placed = Promise.withResolvers<void>();
+    const waiter = queue.enter({ name, lease: row.lease }, signal, placed.resolve);
+    await placed.promise;
+    vi.spyOn(port, 'readBarrier').mockImplementation(() => {
+      if (!row.recovers) port.failure = slowDisk;
+      return Promise.reject(slowDisk);
+    });
+    await Promise.all([expect(waiter).rejects.toThrow(row.message), queue.leave(holder)]);
+    expect(port.machine.keyCount).toBe(row.keys);
+  },
+);
 
 test("revoking a client's leases reports partial success, not a refusal, if a later batch fails", async () => {
   const port = new SingleMachinePort();

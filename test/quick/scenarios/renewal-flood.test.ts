@@ -83,16 +83,19 @@ test.each([
   { believedLeader: 2, recovers: false, expected: ['there is no connection available'] },
   { believedLeader: 2, recovers: true, expected: [] },
   { believedLeader: 1, recovers: false, expected: [] },
-])('a renewal is forwarded, and its stream ends only on a follower whose disk stays backlogged: %j', async (row) => {
-  vi.useFakeTimers();
-  onTestFinished(() => void vi.useRealTimers());
-  const { port, failures, renew } = openStream(false);
-  vi.spyOn(port, 'status').mockReturnValue({ believedLeader: row.believedLeader, decidedUpTo: 0, appliedUpTo: 0 });
-  const propose = vi.spyOn(port, 'propose').mockReturnValue(new Promise(() => {}));
-  port.isDiskBacklogged = true;
-  renew(1n);
-  port.isDiskBacklogged = !row.recovers;
-  await vi.advanceTimersByTimeAsync(100);
-  expect(propose).toHaveBeenCalledOnce();
-  expect(failures).toEqual(row.expected);
-});
+])(
+  'a lease renewal is forwarded, and its stream ends only on a follower whose disk stays backlogged: %j',
+  async (row) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const { port, failures, renew } = openStream(false);
+    vi.spyOn(port, 'status').mockReturnValue({ believedLeader: row.believedLeader, decidedUpTo: 0, appliedUpTo: 0 });
+    const propose = vi.spyOn(port, 'propose').mockReturnValue(new Promise(() => {}));
+    port.isDiskBacklogged = true;
+    renew(1n);
+    port.isDiskBacklogged = !row.recovers;
+    await vi.advanceTimersByTimeAsync(100);
+    expect(propose).toHaveBeenCalledOnce();
+    expect(failures).toEqual(row.expected);
+  },
+);

@@ -25,8 +25,8 @@ describe('each Paxos scenario produces the trace in its file (`npm run scenarios
   });
 });
 
-describe('a Paxos scenario', () => {
-  it('with a wrong expected line is reported as a diff with context', () => {
+describe('a scripted Paxos scenario', () => {
+  it('whose expected trace has a wrong line fails with a diff that shows the context', () => {
     const text = textOf(HIGHEST);
     const changed = text.replace('4 writes slot 5 "newer" under 3.4', '4 writes slot 5 "older" under 3.4');
     expect(differences(changed, runScenario(HIGHEST, changed)).split('\n')).toEqual([

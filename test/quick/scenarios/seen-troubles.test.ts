@@ -22,12 +22,12 @@ beforeEach(calmDown);
 const conditions = healthConditionNames.filter((name) => documentedKindsOf(name).incident);
 const ERROR = 'connect ETIMEDOUT 192.0.2.1:2379';
 
-describe('a stored incident for which the records show no cause', () => {
-  it('is tried for every kind of incident', () => {
+describe("a stored incident for which the nodes' recordings show no cause", () => {
+  it('is covered by these tests for every kind of incident', () => {
     expect(new Set(conditions.map((name) => incidentKindOf(name).kind))).toEqual(new Set(incidentKinds));
   });
 
-  it.each(conditions)('%s: its page and every period that touches it say what was seen', (condition) => {
+  it.each(conditions)('%s: its post-mortem and that of any overlapping period show its symptom', (condition) => {
     const { kind, level } = incidentKindOf(condition);
     const title = `orders ${healthConditions[condition].says[1]}`;
     for (const endedAtUnixMs of [at(30), null]) {
@@ -80,9 +80,9 @@ function record({ lockout, duty }: { lockout?: ClientLockout; duty?: DutyFailure
   return { symptoms, explanation: explainIncident({ ...facts, fromUnixMs: at(35), toUnixMs: at(45) }) };
 }
 
-describe('the flight record alone', () => {
+describe("a node's own recording, made while no console was watching,", () => {
   it.each(['standbyBehind', 'standbyStopped', 'backupFailed'] as const)(
-    'gives %s an incident and a post-mortem',
+    'is enough to report %s as an incident with a post-mortem',
     (condition) => {
       const { symptoms, explanation } = record({ duty: { condition, text: 'It hurts.', lastError: ERROR } });
       const lastErrors = [{ text: ERROR }];
@@ -96,7 +96,7 @@ describe('the flight record alone', () => {
     },
   );
 
-  it('names the client that a standby turns away, and its error', () => {
+  it('names the client that a standby cluster refuses, and the error that it gets', () => {
     const lockout = { client: 'shop at 10.0.0.9', failure: 'turnedAway', lastError: 'it is a standby' } as const;
     const { symptoms, explanation } = record({ lockout });
     const lastErrors = [{ text: 'it is a standby' }];
@@ -104,7 +104,7 @@ describe('the flight record alone', () => {
     expect(explanation).toMatchObject({ report: { cause: expect.stringContaining('standby') }, lastErrors });
   });
 
-  it("shows an unknown user's name, which may be a password, to no viewer and in no bundle", () => {
+  it('shows an unknown login name, which may be a mistyped password, to no user with the viewer role and in no support bundle', () => {
     const lastError = 'Auth/Authenticate: there is no user named "hunter2"';
     const found = record({ lockout: { client: '10.0.0.9', failure: 'unauthenticated', lastError } });
     const declared = { schema: incidentFactsSchema, value: facts };

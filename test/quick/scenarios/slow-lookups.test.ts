@@ -57,7 +57,7 @@ test('a mail server is reached although the DNS lookup takes 20 s', async () => 
 });
 
 // An attempt may not wait for the lookup, because a promotion waits for the attempt.
-test('a standby that timed out on a slow DNS lookup reaches its source with the cached answer', async () => {
+test('a standby cluster that timed out on a slow DNS lookup reaches its primary with the cached answer', async () => {
   const port = await listen(createHttp2Server());
   const open = (signal: AbortSignal) => SourceConnection.open(`http://etcd.invalid:${port}`, {}, signal);
   const connection = await withSlowLookup(async (signal) => {

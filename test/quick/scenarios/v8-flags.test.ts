@@ -29,13 +29,13 @@ const sources = globSync('{cluster-node,electron}/**/*.{ts,js,cjs,sh}', { cwd: r
     return { path, setsFlags, flags: [...(code.match(/(?<=['"`= ])--[a-z][\w-]*/g) ?? [])] };
   });
 
-test('the runtime knows every flag that Synod sets', () => {
+test('the Node.js runtime knows every V8 flag that Synod sets', () => {
   const flags = sources.flatMap(({ setsFlags, flags: own }) => (setsFlags ? own : []));
   expect(flags).toEqual(expect.arrayContaining(['--max-semi-space-size', '--heap-growing-percent']));
   expect(flags.filter((flag) => !isV8Flag(flag) && !nodeOptions.has(flag) && !OTHER_OPTIONS.test(flag))).toEqual([]);
 });
 
-test('V8 flags appear only in the files that are checked against the runtime', () => {
+test('V8 flags are set only in the source files whose flags are checked against the Node.js runtime', () => {
   // A single word, such as --log, is more likely an option of another program.
   const unseen = sources.flatMap(({ path, setsFlags, flags }) =>
     setsFlags ? [] : flags.filter((flag) => /\w-\w/.test(flag) && isV8Flag(flag)).map((flag) => `${path} ${flag}`),

@@ -18,7 +18,7 @@ function judge(own: readonly (number | string)[], previous: readonly (number | s
   return judgeComparison({ machine: '', scale: 1, contestants: ['own', 'previous'], measurements }, [row]);
 }
 
-it('the release comparison reports a regression only if the whole interval is below 0.9', () => {
+it('the benchmark against the previous release reports a regression only if the whole confidence interval of the ratio is below 0.9', () => {
   expect(judge([5, 5, 6, 5, 3.4])).toEqual({
     outcome: 'failed',
     detail: 'regression against previous: put 0.60 (0.50–0.88)',
@@ -26,13 +26,13 @@ it('the release comparison reports a regression only if the whole interval is be
   expect(judge([5, 5, 6, 5, 3.3]).outcome).toBe('passed');
 });
 
-it('the release comparison does not pass if a measurement has failed or is missing', () => {
+it('the benchmark against the previous release does not pass if a measurement has failed or is missing', () => {
   expect(judge([3, 'timed out', 3, 3, 3]).outcome).toBe('failed');
   expect(judge([3, 3], [3, 'timed out']).outcome).toBe('notRun');
   expect(judge([]).outcome).toBe('notRun');
 });
 
-it('the release comparison measures every row on both releases', { timeout: 400_000 }, async ({ skip }) => {
+it('the release benchmark measures every workload on both releases', { timeout: 400_000 }, async ({ skip }) => {
   const obstacle = goObstacle();
   if (obstacle !== null) skip(obstacle);
   const words = [join(import.meta.dirname, '../../bench/main.ts'), 'previous', '--rounds=1', '--scale=0.05'];

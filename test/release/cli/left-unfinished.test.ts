@@ -12,7 +12,7 @@ import { KILLED, Synod } from '../../fixtures/released/synod.ts';
 const BEGUN = /Begin the generation.*number \d/;
 
 describe.skipIf(!hasReleased())(
-  'a change interrupted in the previous release (skipped: without its commit)',
+  'an operation interrupted in the previous release (skipped: without its commit)',
   { timeout: 300_000 },
   () => {
     const place = mkdtempSync(join(tmpdir(), 'sy-left-'));
@@ -73,19 +73,19 @@ describe.skipIf(!hasReleased())(
       expect(await read('abandoned')).toContain('later');
     });
 
-    test('can be abandoned if it is a recovery', async () => {
+    test('can be abandoned if it is a disaster recovery', async () => {
       await run(today, 'cluster abandon recovering --yes');
       await run(today, 'node start node-2 --cluster recovering');
       await run(today, 'kv put later yes --cluster recovering');
       expect((await read('recovering')).match(/saved|later/g)).toEqual(['later', 'saved']);
     });
 
-    test('can be finished if it is a half-abandoned recovery on top of a restore', async () => {
+    test('can be finished if it is a half-abandoned disaster recovery that was begun during an unfinished restore', async () => {
       await run(today, recover);
       expect(await read('stacked')).toContain('saved');
     });
 
-    test('leaves records that the previous release can still read', async () => {
+    test('leaves cluster descriptions on the hosts that the previous release can still read', async () => {
       const source = join(released, 'electron/engine/changes/sharing/record/cluster-record.ts');
       const { clusterRecordSchema } = (await import(source)) as { clusterRecordSchema: ZodType };
       const records = onHosts('host-1/.synod/clusters/*.json').map((path): unknown =>

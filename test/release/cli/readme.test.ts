@@ -100,7 +100,7 @@ describe.runIf(isBuilt)("the manual's commands", () => {
     }
   }
 
-  it('in the README and tutorial exit as documented, each with its own engine', async () => {
+  it('in the README and tutorial exit as documented, each with its own backend', async () => {
     await follow(
       readme.flatMap((command) => (command.startsWith('synod cluster status') ? [command, ...tutorial] : [command])),
     );

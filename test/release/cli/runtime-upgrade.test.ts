@@ -30,7 +30,7 @@ function runtimesIn(folder: string): string[] {
 }
 
 test.runIf(hasReleased())(
-  "a cluster is upgraded from the previous release and downgraded under load, with each one's runtime",
+  "a cluster is upgraded from the previous release and downgraded under load, with each one's Node.js runtime",
   { timeout: 600_000 },
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'sy-rt-'));

@@ -5,7 +5,7 @@ import { hasReleased, PREVIOUS_VERSION } from '../../fixtures/released-bundle.ts
 import { etcdctlFor, labOfRelease, VALUE, withConsole } from '../../system/cli/upgrade-from.ts';
 
 test.runIf(hasReleased())(
-  'a standby of the previous release is upgraded, promoted and downgraded, and its source stays frozen',
+  'a standby of the previous release is upgraded, promoted and downgraded, and its old primary stays read-only',
   { timeout: 400_000 },
   async () => {
     const { folder, script } = await labOfRelease(PREVIOUS_VERSION, 2);

@@ -33,7 +33,7 @@ test.runIf(hasReleased())('a half-done upgrade from 0.7.0 to 0.8.0 needs --accep
   });
 });
 
-test.runIf(hasReleased())('a restore interrupted in 0.2.0 needs 0.7.0 or a destroy', LONG, async () => {
+test.runIf(hasReleased())('a restore interrupted in 0.2.0 needs 0.7.0, or destroying the cluster', LONG, async () => {
   const old = await labOfRelease('0.2.0', 2);
   const { folder } = old;
   const clusters = { orders: 'host-1', doomed: 'host-2' };

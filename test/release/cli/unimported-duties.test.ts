@@ -14,7 +14,7 @@ interface Lab {
   readonly hosts: readonly { name: string; address: string; sshPort: number; hostKeyFingerprint: string }[];
 }
 
-test.runIf(hasReleased())('an alert change keeps settings only the hosts have', { timeout: 300_000 }, async () => {
+test.runIf(hasReleased())('editing alerts keeps settings stored only on the hosts', { timeout: 300_000 }, async () => {
   const creator = await labOfRelease('0.2.0', 1);
   await withConsole(creator.script, creator.folder, async (call) => {
     await call('cluster create orders --hosts host-1');

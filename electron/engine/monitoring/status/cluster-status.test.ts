@@ -22,12 +22,12 @@ it.each([
   [3, 4, true],
   [2, 5, false],
   [3, 5, true],
-])('%i working nodes of %i are a quorum: %s', (working, voters, isQuorum) => {
+])('the cluster status takes %i working nodes of %i for a quorum: %s', (working, voters, isQuorum) => {
   const status = statusOf(working, voters, stopped);
   expect(isServing(status)).toBe(isQuorum);
 });
 
-it('the quorum is unknown if one node of three works and the others do not report', () => {
+it('the cluster status shows the quorum as unknown if one node of three works and the others do not report', () => {
   const status = statusOf(1, 3, unheard);
   expect(isServing(status)).toBeNull();
 });
@@ -35,14 +35,14 @@ it('the quorum is unknown if one node of three works and the others do not repor
 const conditionsOf = (change: Record<number, Change>) =>
   healthVerdictOf(clusterStatusOf(observedExample({ voters: 3, change }))).findings.map(({ condition }) => condition);
 
-it('samples from before and during an election show no lost quorum', () => {
+it('the cluster status shows no lost quorum if some nodes were sampled before an election and others during it', () => {
   const electing: Change = { sample: { role: 'follower', believedLeader: 0, leaderBallot: 0 } };
   expect(conditionsOf({ 1: electing, 3: electing })).toEqual(['noLeader']);
   expect(isServing(clusterStatusOf(observedExample({ voters: 3, change: { 1: electing, 3: electing } })))).toBe(false);
   expect(conditionsOf({ 1: stopped, 3: stopped })[0]).toBe('noQuorum');
 });
 
-it('late heartbeats from a host that is short of CPU are not called packet loss', () => {
+it('the cluster status does not blame packet loss for late heartbeats from a host that is short of CPU', () => {
   const receiver: Change = { sample: { lossyLinks: [{ memberSlot: 2, isProven: true }] } };
   expect(conditionsOf({ 1: receiver })).toContain('packetsLost');
   expect(conditionsOf({ 1: receiver, 2: { isHostBusy: true } })).not.toContain('packetsLost');

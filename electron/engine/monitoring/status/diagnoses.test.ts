@@ -33,12 +33,12 @@ const under = (kind: AlarmKind): Change => ({
 });
 const everywhere = (change: Change) => ({ change: { 1: change, 2: change, 3: change } });
 
-it('a healthy cluster, or one that is being created, has no diagnosis', () => {
+it('the status diagnoses no problem in a healthy cluster, or in one that is being created', () => {
   expect(diagnosed({})).toEqual([]);
   expect(diagnosed({ change: { 2: frozen(2) } }, { isNew: true })).toEqual([]);
 });
 
-it('the diagnosis blames a frozen majority with its hosts, not the node that waits for it', () => {
+it('the status diagnosis blames a majority of unresponsive nodes and names their hosts, and does not blame the node that waits for them', () => {
   expect(diagnosed({ change: { 1: alone, 2: frozen(2), 3: frozen(3) } })).toMatchObject([
     {
       level: 'bad',
@@ -52,26 +52,26 @@ it('the diagnosis blames a frozen majority with its hosts, not the node that wai
   ]);
 });
 
-it('the diagnosis does not call a node cut off that is waiting for two nodes with full disks', () => {
+it('the status diagnosis does not call a node cut off from the network if it is waiting for two nodes with full disks', () => {
   expect(inShort({ change: { 1: alone, 2: under('diskFull'), 3: under('diskFull') } })).toEqual([
     'diskFull 23 showHost',
   ]);
 });
 
-it('the diagnosis distinguishes a real network cut from an injected one', () => {
+it('the status diagnosis distinguishes a real network partition from one caused by fault injection', () => {
   expect(inShort({ change: { 3: alone } })).toEqual(['cutOff 3 showHost']);
   expect(inShort({ change: { 3: alone }, partition: [[1, 2], [3]] })).toEqual(['injectedFault 3 healFaults']);
   expect(inShort({ partition: [[2], [3]] })).toEqual(['injectedFault  healFaults']);
 });
 
-it('an alarm that all nodes raise gives a single diagnosis', () => {
+it('an alarm that all nodes raise appears in the status as one diagnosed problem, not one per node', () => {
   const cluster = { ...observedExample({ voters: 3 }).cluster, settings: { quotaBytes: 1 << 26 } };
   expect(inShort(everywhere(under('memoryShort')), { cluster })).toEqual(['quotaReached 123 raiseQuota']);
   expect(inShort(everywhere(under('activated')))).toEqual(['alarmActivated 123 disarmAlarms']);
   expect(diagnosed(everywhere(under('snapshotFailed')))[0]?.cause).toBe('All 3 nodes report: it hurts.');
 });
 
-it('the diagnosis names the host of a node that cannot store the maintenance lock', () => {
+it('the status diagnosis names the host of a node that cannot store the lock that lets only one node at a time stop for maintenance', () => {
   expect(diagnosed({ change: { 2: under('lockUnstorable') } })[0]?.cause).toBe('node-2 on host-2 reports: it hurts.');
 });
 
@@ -98,7 +98,7 @@ it('the diagnosis of a slow disk gives its sync time', () => {
   );
 });
 
-it('the diagnosis does not blame a disk for syncs that pauses of the process explain', () => {
+it("the status diagnosis does not blame a disk for slow fsyncs if pauses of the node's process explain them", () => {
   expect(diagnosed({ change: { 2: { slowSyncMs: 96, sample: { eventLoopLagMs: 687 } } } })).toEqual([]);
 });
 
@@ -107,15 +107,18 @@ it.each([
   ['memory', 96, 'is short of memory', 'MemoryHigh'],
   ['cpu', 4000, 'has a slow disk', 'faster disk'],
   [undefined, 900, 'has a slow disk', 'faster disk'],
-] as const)('with a shortage of %s and syncs of %i ms, a node that pauses %s', (shortage, slowSyncMs, cause, step) => {
-  const found = diagnosed({ change: { 2: { slowSyncMs, service: { shortage }, sample: { eventLoopLagMs: 687 } } } });
-  expect(found).toHaveLength(1);
-  expect(found[0]?.cause).toContain(cause);
-  expect(found[0]?.nextStep).toContain(step);
-  expect(found[0]?.kind).toBe(step === 'faster disk' ? 'diskSlow' : 'starved');
-});
+] as const)(
+  'with a shortage of %s and fsyncs of %i ms, the status says that a stalling node %s',
+  (shortage, slowSyncMs, cause, step) => {
+    const found = diagnosed({ change: { 2: { slowSyncMs, service: { shortage }, sample: { eventLoopLagMs: 687 } } } });
+    expect(found).toHaveLength(1);
+    expect(found[0]?.cause).toContain(cause);
+    expect(found[0]?.nextStep).toContain(step);
+    expect(found[0]?.kind).toBe(step === 'faster disk' ? 'diskSlow' : 'starved');
+  },
+);
 
-it('expired certificates are the first diagnosis, and certificates that expire soon the last', () => {
+it('the status lists expired certificates first among its diagnosed problems, and certificates that expire soon last', () => {
   const ending = (expireAtUnixMs: number) => ({
     change: { 1: { sample: { certificates: certificatesUntil(expireAtUnixMs) } }, 3: { ageMs: 9000 } },
   });
@@ -126,21 +129,24 @@ it('expired certificates are the first diagnosis, and certificates that expire s
 it.each([
   [2, []],
   [3, ['unwatchPorts']],
-])("node 2's failing port is blamed on a client fault only if it is on node 2 (here: node %i)", (slot, remedies) => {
-  const nodes = [{ nodeId: nodeIdOf(slot), state: 'active' as const, droppedMessages: 1, failure: null }];
-  const status = clusterStatusOf({
-    ...observedExample({ voters: 3 }),
-    consoleProbes: [1, 2, 3].map((memberSlot) => ({ memberSlot, state: memberSlot === 2 ? 'unanswered' : 'ok' })),
-    faults: [{ ...faultExample([]), kind: 'cutClients', nodes }],
-  });
-  const kinds = remediesForClients(clientsViewOf(status), status).map(({ kind }) => kind);
-  expect(kinds.filter((kind) => kind !== 'readRunbook')).toEqual(remedies);
-  expect(diagnosesOf(status).find(({ kind }) => kind === 'clientsFail')?.nextStep).toMatch(
-    slot === 2 ? /^Heal/ : /^Find/,
-  );
-});
+])(
+  "the status blames node 2's failing client port on an injected fault only if that is on node 2 (here: %i)",
+  (slot, remedies) => {
+    const nodes = [{ nodeId: nodeIdOf(slot), state: 'active' as const, droppedMessages: 1, failure: null }];
+    const status = clusterStatusOf({
+      ...observedExample({ voters: 3 }),
+      consoleProbes: [1, 2, 3].map((memberSlot) => ({ memberSlot, state: memberSlot === 2 ? 'unanswered' : 'ok' })),
+      faults: [{ ...faultExample([]), kind: 'cutClients', nodes }],
+    });
+    const kinds = remediesForClients(clientsViewOf(status), status).map(({ kind }) => kind);
+    expect(kinds.filter((kind) => kind !== 'readRunbook')).toEqual(remedies);
+    expect(diagnosesOf(status).find(({ kind }) => kind === 'clientsFail')?.nextStep).toMatch(
+      slot === 2 ? /^Heal/ : /^Find/,
+    );
+  },
+);
 
-it('the diagnosis blames a firewall only for a long silence between running nodes with no other reason', () => {
+it('the status diagnosis blames a firewall only if running nodes have long been unable to reach each other and nothing else explains it', () => {
   const step = (heardMsAgo: number, more: Partial<NodeSample> = {}, reverseMs = heardMsAgo) => {
     const peer = (memberSlot: number, silentMs: number) => ({
       memberSlot,
@@ -178,20 +184,26 @@ it.each<[string, Change, boolean]>([
   ['are slow', { slowSyncMs: 2000 }, false],
   ['have just become slow', { sample: { writePendingMs: 900 } }, false],
   ['are idle for lack of a leader', alone, false],
-])("replacing a hanging disk's node is offered only if the other disks are fine (they %s)", (_, other, isOffered) => {
-  const remedies = diagnosed({ change: { 1: other, 2: other, 3: { isDiskHanging: true } } }).flatMap(
-    (one) => one.remedies ?? [],
-  );
-  expect(remedies.some(({ kind }) => kind === 'replaceNode')).toBe(isOffered);
-});
+])(
+  "the status offers to replace a node whose disk hangs only if the other nodes' disks are fine (they %s)",
+  (_, other, isOffered) => {
+    const remedies = diagnosed({ change: { 1: other, 2: other, 3: { isDiskHanging: true } } }).flatMap(
+      (one) => one.remedies ?? [],
+    );
+    expect(remedies.some(({ kind }) => kind === 'replaceNode')).toBe(isOffered);
+  },
+);
 
 it.each([
   ['unanswered', ['readRunbook']],
   ['dropped', ['readRunbook', 'unwatchPorts']],
-] as const)('probes that are %s at a node with a hanging disk get the expected remedies', (state, remedies) => {
-  const status = clusterStatusOf({
-    ...observedExample({ voters: 3, change: { 2: { isDiskHanging: true } } }),
-    consoleProbes: [1, 2, 3].map((memberSlot) => ({ memberSlot, state: memberSlot === 2 ? state : 'ok' })),
-  });
-  expect(remediesForClients(clientsViewOf(status), status).map(({ kind }) => kind)).toEqual(remedies);
-});
+] as const)(
+  'if client probes are %s at a node whose disk hangs, the status offers the expected remedies',
+  (state, remedies) => {
+    const status = clusterStatusOf({
+      ...observedExample({ voters: 3, change: { 2: { isDiskHanging: true } } }),
+      consoleProbes: [1, 2, 3].map((memberSlot) => ({ memberSlot, state: memberSlot === 2 ? state : 'ok' })),
+    });
+    expect(remediesForClients(clientsViewOf(status), status).map(({ kind }) => kind)).toEqual(remedies);
+  },
+);

@@ -5,13 +5,16 @@ import { freezeRemediesOf } from './freeze-remedies.ts';
 test.for([
   ['serves', ['restartNode']],
   ['unknown', []],
-] as const)('an unfrozen former source whose successor is in the state "%s" gets the remedies %j', ([state, kinds]) => {
-  const status = { cluster: { name: 'first' }, members: [], leader: null, successor: { name: 'second', state } };
-  const remedies = freezeRemediesOf('bothSidesWritable', status as unknown as ClusterStatus);
-  expect(remedies.map(({ kind }) => kind)).toEqual(kinds);
-});
+] as const)(
+  'if a cluster accepts writes again after its standby was promoted (standby: %s), the status advises %j',
+  ([state, kinds]) => {
+    const status = { cluster: { name: 'first' }, members: [], leader: null, successor: { name: 'second', state } };
+    const remedies = freezeRemediesOf('bothSidesWritable', status as unknown as ClusterStatus);
+    expect(remedies.map(({ kind }) => kind)).toEqual(kinds);
+  },
+);
 
-test("the remedy to export a former source's writes names it by ID if only another console has it", () => {
+test('the advice to export writes that a promoted standby lacks names the old primary cluster by ID if only another console manages it', () => {
   const formerSource = { copiedUpTo: 4, foundAt: 6, lackedWrites: 2, mayLackMore: false, isWiped: false };
   const exportAt = (replaced: ClusterStatus['replaced']) => {
     const cluster = { name: 'second', duties: { standby: { name: 'first', clusterId: 'c-first001' } } };

@@ -7,12 +7,15 @@ import { clusterView } from './views.ts';
 it.for([
   [true, ['rotateCertificates']],
   [false, ['rotateCertificates', 'removeNode']],
-] as const)('a node left out of a certificate rotation gets remedies (its host reports: %s)', ([fresh, kinds]) => {
-  const keys = { authorityKey: 'copied', replacement: null, leftOut: ['n-00000003'] } as const;
-  const members = [{ nodeId: 'n-00000003', name: 'node-3', fresh }];
-  const { remedies = [] } = remediesOf(unfinishedRotationAdvice({ cluster: { name: 'orders' }, keys, members }));
-  expect(remedies.map(({ kind }) => kind)).toEqual(kinds);
-});
+] as const)(
+  'the status advises how to finish a certificate rotation that left out a node (its host is reachable: %s)',
+  ([fresh, kinds]) => {
+    const keys = { authorityKey: 'copied', replacement: null, leftOut: ['n-00000003'] } as const;
+    const members = [{ nodeId: 'n-00000003', name: 'node-3', fresh }];
+    const { remedies = [] } = remediesOf(unfinishedRotationAdvice({ cluster: { name: 'orders' }, keys, members }));
+    expect(remedies.map(({ kind }) => kind)).toEqual(kinds);
+  },
+);
 
 function viewWith(trustsSinceUnixMs: number, more: Partial<ClusterTlsKeysState> = {}) {
   const certificates = { digest: '', expireAtUnixMs: 2 * NOW, trustsSinceUnixMs, revoked: 0 };
@@ -35,7 +38,7 @@ it.for([
   ['a node still trusts its CA', NOW, {}],
   ['a node was left out of a replacement', NOW - 1000, {}],
   ['it replaces the CA itself', NOW + 1000, { ifAbandoned: 'newAuthority' }],
-] as const)("the status does not call a console's CA outdated if %s", ([, since, more]) => {
+] as const)("the status does not call this console's copy of the cluster CA outdated if %s", ([, since, more]) => {
   const view = viewWith(since, more);
   expect(view).toMatchObject({ health: { level: 'warn' }, keys: { authorityKey: 'onlyHere' }, unfinished: [] });
 });

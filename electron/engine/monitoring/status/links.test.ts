@@ -10,7 +10,7 @@ import { availabilityOf, CutLinks } from './links.ts';
 
 const five = [1, 2, 3, 4, 5];
 
-describe('the availability under cut links', () => {
+describe("the calculation of a cluster's availability when network links are cut", () => {
   it.each([
     ['nothing cut', five, [], 1, { working: five, candidates: five, leader: 1 }],
     ['two dead', [1, 2, 3], [], 4, { working: [1, 2, 3], candidates: [1, 2, 3], leader: null }],
@@ -50,11 +50,11 @@ describe('the availability under cut links', () => {
       1,
       { working: five, candidates: [3], leader: 3 },
     ],
-  ])('has the expected working nodes, candidates and leader: %s', (...[, alive, cut, leader, expected]) => {
+  ])('gives the expected working nodes, possible leaders and leader: %s', (...[, alive, cut, leader, expected]) => {
     expect(availabilityOf({ alive, cut: new CutLinks(cut), size: 3, leader })).toEqual(expected);
   });
 
-  it('makes every member of a ring of majorities a leader candidate', () => {
+  it('lets every node be a possible leader in a ring partition, where each node reaches a different majority', () => {
     const cut = new CutLinks(majoritiesRingPartition(five));
     const { candidates, working } = availabilityOf({ alive: five, cut, size: 3, leader: null });
     expect(candidates).toEqual(five);

@@ -23,7 +23,7 @@ function isLost(changes: readonly Change[], hasFailed = true): boolean {
   return hasLostMajority(clusterStatusOf({ ...observed, hosts }));
 }
 
-describe('the majority counts as lost, so that a recovery is offered,', () => {
+describe('the status counts the majority as lost for good, and offers a disaster recovery,', () => {
   it('if too many nodes are unreachable or cannot start', () => {
     expect(isLost([alone, unheard, unheard])).toBe(true);
     expect(isLost([alone, refusing, unheard])).toBe(true);
@@ -47,7 +47,7 @@ describe('the majority counts as lost, so that a recovery is offered,', () => {
   });
 });
 
-it('the status ignores nodes of an earlier generation, and says that another console has recovered', () => {
+it('the status ignores nodes that a disaster recovery has left behind, and says that another console has recovered the cluster', () => {
   const configuration = { configId: 1, voters: [1], learners: [] };
   const former: Change = {
     sample: { believedLeader: 2, leaderBallot: 9218, configuration: { configId: 7, voters: [1, 2, 3], learners: [] } },
@@ -70,7 +70,7 @@ it.for<[string, Change[], string[], number]>([
   ['node-1, node-2 and node-3 are not found', [unheard, unheard, unheard], ['applyPlan', 'recoverCluster'], 3],
   ['recover the cluster', [alone, refusing, refusing], ['showLog', 'recoverCluster'], 2],
   ['replace the node', [alone, stopped, refusing], ['startNode', 'showLog', 'replaceNode'], 1],
-])('the status offers remedies for nodes without their data: %s', ([said, changes, remedies, lacking]) => {
+])('the status advises repairs for nodes that have lost their data: %s', ([said, changes, remedies, lacking]) => {
   const observed = observedExample({ voters: 3, change: Object.fromEntries(changes.map((one, at) => [at + 1, one])) });
   const foundNodeIds = [...observed.observations.keys()];
   const hosts = new Map([...observed.hosts].map(([id, host]) => [id, { ...host, foundNodeIds }]));

@@ -20,7 +20,7 @@ it('the status advises no next step for a healthy cluster', () => {
   expect(stepsWith({})).toEqual([]);
 });
 
-it('the status advises starting a stopped node, or healing the fault that keeps it down', () => {
+it('the status advises starting a stopped node, or ending the injected fault that keeps it down', () => {
   expect(stepsWith(stopped)).toEqual(['startNode node-2']);
   const nodes = [{ nodeId: nodeIdOf(2), state: 'active', droppedMessages: null, failure: null } as const];
   const fault = { ...faultExample([]), disables: 'process', nodes } as const;
@@ -35,11 +35,11 @@ it.for([
   ['diskFull', ['readRunbook disk-full']],
   ['invariantViolated', ['showLog node-2', 'startNode node-2', 'replaceNode node-2']],
   [undefined, ['startNode node-2']],
-] as const)('the status advises the expected steps after the node exit %s', ([exitReason, steps]) => {
+] as const)('the status advises the expected steps for a node that exited with %s', ([exitReason, steps]) => {
   expect(stepsWith({ service: { state: 'failed', exitReason }, sample: false })).toEqual(steps);
 });
 
-it('the status names a violated invariant, and advises a start first, even if a majority has stopped', () => {
+it('the status names the violated invariant that crashed a majority of nodes, and advises starting them, not replacing them', () => {
   const failed = { service: { state: 'failed', exitReason: 'invariantViolated' }, sample: false } as const;
   const alone = { sample: { role: 'follower', quorumConnected: false } } as const;
   const view = clusterView(clusterStatusOf(observedExample({ voters: 3, change: { 1: alone, 2: failed, 3: failed } })));
@@ -64,7 +64,7 @@ it('the status advises no repair for a cluster that is half destroyed', () => {
   expect(stepsWith(stopped, { cluster: { ...cluster, lifecycle: 'destroying' } })).toEqual([]);
 });
 
-it('the status advises an apply, not a start or a replacement, for a node whose data is half moved', () => {
+it('the status advises applying the configuration again, not a start or a replacement, for a node whose data directory is half moved', () => {
   const members = observedExample({ voters: 3 }).members.map((member) => ({ ...member, moving: { to: '/srv' } }));
   const refusing = { service: { state: 'failed', exitReason: 'dataRefused' }, sample: false } as const;
   expect([stepsWith(stopped, { members }), stepsWith(refusing, { members })]).toEqual([['applyPlan'], ['applyPlan']]);
@@ -78,14 +78,14 @@ it('the status does not advise replacing a node that raises an alarm about a for
   expect(stepsWith(under({ kind: 'peerDisk', memberSlot: 9 }))).toEqual([]);
 });
 
-it('the status advises the log and a runbook, not a start, for a node that runs with a damaged log', () => {
+it("the status advises reading the node's log output and a runbook, not starting it, if a running node has a damaged Paxos log", () => {
   expect(stepsWith(under({ kind: 'logDamaged' }))).toEqual(['showLog node-2', 'readRunbook disk-or-host-dead']);
 });
 
 it.for([
   [{}, 'replace the node.', true],
   [under({ kind: 'logDiffers' }), 'replace this node last.', false],
-] as const)('replacing a node that lost writes is offered only if it can be spared (%#)', ([first, end, isOffered]) => {
+] as const)('the status offers to replace a node that lost writes only if safe (%#)', ([first, end, isOffered]) => {
   const change = { 1: first, 2: under({ kind: 'peerLog', memberSlot: 3 }) };
   const { diagnoses } = clusterView(observedExample({ voters: 3, change }));
   const found = diagnoses?.find(({ nextStep }) => nextStep.startsWith('The disk of node-3 on host-3 has lost writes'));
@@ -93,14 +93,14 @@ it.for([
   expect(found?.remedies?.some(({ kind, node }) => kind === 'replaceNode' && node === 'node-3')).toBe(isOffered);
 });
 
-it('the status advises only the runbook, not a replacement, for a node whose log differs', () => {
+it('the status advises only a runbook, not a replacement, for a node whose Paxos log has diverged from that of its peers', () => {
   const steps = (alarm: Parameters<typeof under>[0]) => stepsWith(under(alarm)).join();
   expect(steps({ kind: 'peerLog', memberSlot: 3 })).toMatch(/replaceNode node-3.*readRunbook/);
   for (const kind of ['logDiffers', 'logsSplit', 'peerLogDiffers'] as const)
     expect(steps({ kind, ...(kind === 'peerLogDiffers' && { memberSlot: 3 }) })).toBe('readRunbook replicas-differ');
 });
 
-it('the status advises raising the quota only if one is configured', () => {
+it('the status advises raising the storage quota only if one is configured', () => {
   const cluster = { ...observedExample({ voters: 3 }).cluster, settings: { quotaBytes: 1 << 26 } };
   const short = under({ kind: 'memoryShort' });
   expect(stepsWith(short)).toEqual(['showClients', 'readRunbook quota-reached']);
@@ -134,13 +134,16 @@ it.for([
     { code: 'EACCES', path: '/srv/n-00000002/data/synced' },
     /\(synod, .*all of \/srv\/n-00000002\/data \(chown/,
   ],
-] as const)('a crash loop is shown as a failure, with its error: %s %j', ([exitReason, systemError, step]) => {
-  const service = { state: 'restarting', restarts: 5, exitReason, systemError } as const;
-  const { nodes, diagnoses } = clusterView(observedExample({ voters: 3, change: { 2: { service, sample: false } } }));
-  expect(nodes[1]?.condition).toBe('failed');
-  expect(diagnoses?.[0]?.cause).toContain(systemError.code);
-  expect(diagnoses?.[0]?.nextStep).toMatch(step);
-});
+] as const)(
+  'the status shows a node in a crash loop as failed, with its error: %s %j',
+  ([exitReason, systemError, step]) => {
+    const service = { state: 'restarting', restarts: 5, exitReason, systemError } as const;
+    const { nodes, diagnoses } = clusterView(observedExample({ voters: 3, change: { 2: { service, sample: false } } }));
+    expect(nodes[1]?.condition).toBe('failed');
+    expect(diagnoses?.[0]?.cause).toContain(systemError.code);
+    expect(diagnoses?.[0]?.nextStep).toMatch(step);
+  },
+);
 
 it('the status blames name resolution, not a firewall, for a node that cannot resolve its peers', () => {
   const { sample } = under({

@@ -47,7 +47,7 @@ it.each<[string, string, Change[], number[][]?]>([
     'showHost',
     [{}, { isDiskHanging: true }, lost],
   ],
-])('the recommended step in an outage is "%s"', (...[nextStep, kind, nodes, partition]) => {
+])('in an outage, the status recommends as the first step "%s"', (...[nextStep, kind, nodes, partition]) => {
   const { wayOut, health } = viewOf(nodes, {}, partition);
   expect([health.level, wayOut?.nextStep, wayOut?.remedies?.[0]?.kind]).toEqual(['bad', nextStep, kind]);
 });
@@ -57,50 +57,59 @@ it.each([
   ['cpu', alone, /^Raise any CPU limit on node-2 .CPUQuota/],
   ['memory', frozen, /^Raise any memory limit on node-2.*MemoryMax/],
   ['memory', lost, /^node-2 was short of memory when host-2 last reported.*SSH/],
-] as const)('the advice for a starved node is to raise its %s limit, not to restart', (shortage, state, nextStep) => {
-  const [diagnosis] = viewOf([{}, { ...state, service: { shortage } }, {}]).diagnoses ?? [];
-  expect(diagnosis?.nextStep).toMatch(nextStep);
-  expect(diagnosis?.remedies?.map(({ kind }) => kind)).toEqual(['showHost']);
-});
+] as const)(
+  'the status advises raising the %s limit of a node that is short of it, not a restart',
+  (shortage, state, nextStep) => {
+    const [diagnosis] = viewOf([{}, { ...state, service: { shortage } }, {}]).diagnoses ?? [];
+    expect(diagnosis?.nextStep).toMatch(nextStep);
+    expect(diagnosis?.remedies?.map(({ kind }) => kind)).toEqual(['showHost']);
+  },
+);
 
 it.each([
   [2, /network/],
   [3, /failing clients/],
-])('while node-2 is cut off, unanswered reads at node-%i lead to the advice %s', (memberSlot, nextStep) => {
-  const cutOff: Change = { sample: { quorumConnected: false, believedLeader: 3 } };
-  const { wayOut } = viewOf([{}, cutOff, {}], { consoleProbes: [{ memberSlot, state: 'unanswered' }] });
-  expect(wayOut?.nextStep).toMatch(nextStep);
-});
+])(
+  'while node-2 is cut off, the status gives for unanswered probe reads at node-%i the advice %s',
+  (memberSlot, nextStep) => {
+    const cutOff: Change = { sample: { quorumConnected: false, believedLeader: 3 } };
+    const { wayOut } = viewOf([{}, cutOff, {}], { consoleProbes: [{ memberSlot, state: 'unanswered' }] });
+    expect(wayOut?.nextStep).toMatch(nextStep);
+  },
+);
 
 it.each([
   [2, /^Check the disk of host-2/, true],
   [3, /failing clients/, false],
-])("while node-2's disk hangs, unanswered reads at node-%i lead to the advice %s", (memberSlot, nextStep, isCause) => {
-  const consoleProbes = [{ memberSlot, state: 'unanswered' } as const];
-  const { wayOut, health } = viewOf([{}, { isDiskHanging: true }, {}], { consoleProbes });
-  expect(wayOut?.nextStep).toMatch(nextStep);
-  expect(health.headline?.includes('node-2 has a hanging disk')).toBe(isCause);
-});
+])(
+  "while node-2's disk hangs, the status gives for unanswered probe reads at node-%i the advice %s",
+  (memberSlot, nextStep, isCause) => {
+    const consoleProbes = [{ memberSlot, state: 'unanswered' } as const];
+    const { wayOut, health } = viewOf([{}, { isDiskHanging: true }, {}], { consoleProbes });
+    expect(wayOut?.nextStep).toMatch(nextStep);
+    expect(health.headline?.includes('node-2 has a hanging disk')).toBe(isCause);
+  },
+);
 
 it.each<[string, Change]>([
   ['pauses', { sample: { eventLoopLagMs: 790 } }],
   ['is frozen', { ...frozen, isHeard: true }],
   ['reports late', { ...lost, isHeard: true }],
   ['has an unknown service state', { sample: false, isHeard: true, service: { state: 'unknown' } }],
-])('unanswered reads at a starved node that %s lead to its CPU limit', (_, state) => {
+])('the status advises raising the CPU limit if a CPU-starved node %s and answers no reads', (_, state) => {
   const { wayOut } = viewOf([{}, { ...state, service: { ...state.service, shortage: 'cpu' } }, {}], {
     consoleProbes: [{ memberSlot: 2, state: 'unanswered' }],
   });
   expect(wayOut?.nextStep).toContain('CPUQuota');
 });
 
-it('the advice for regaining the quorum is to raise the limits of starved nodes, not to restart them', () => {
+it('to regain the quorum, the status advises raising the resource limits of starved nodes, not restarting them', () => {
   const starved: Change = { ...frozen, service: { shortage: 'cpu' } };
   const { wayOut } = viewOf([alone, starved, { ...starved, answeredPid: 103 }]);
   expect(wayOut?.nextStep).toMatch(/^Raise any CPU limit on node-2 and node-3/);
 });
 
-it('a slow console blames itself, not the cluster, for missing samples and unanswered probes', () => {
+it('an overloaded management console blames itself, not the cluster, for missing node reports and unanswered health probes', () => {
   const blind = viewOf([lost, frozen, lost], { isConsoleSlow: true });
   expect([blind.health.headline, blind.diagnoses]).toEqual(['The state is unknown: this console is too slow.', []]);
   const consoleProbes = [{ memberSlot: 1, state: 'unanswered' } as const];
@@ -110,7 +119,7 @@ it('a slow console blames itself, not the cluster, for missing samples and unans
   ]);
 });
 
-describe('in the status, a change by Synod', () => {
+describe('in the cluster status, an administrative operation', () => {
   const { cluster } = observedExample({ voters: 3 });
   const kindsOf = ({ wayOut }: ReturnType<typeof viewOf>) => wayOut?.remedies?.map(({ kind }) => kind);
 
@@ -119,7 +128,7 @@ describe('in the status, a change by Synod', () => {
     expect(health.headline).toContain('“Restart orders” by olga is running');
   });
 
-  it('needs no advice while it runs, and can be continued or abandoned afterwards', () => {
+  it('gets no advice while it runs, and is offered to be continued or abandoned if it ends unfinished', () => {
     const growing = [
       { sample: { configuration: { configId: 2, voters: [1, 2, 3], learners: [4] } } },
       {},
@@ -136,14 +145,14 @@ describe('in the status, a change by Synod', () => {
     expect(kindsOf(left)).toEqual(['addNode', 'removeNode', 'abandonChange']);
   });
 
-  it('is the recommended step to wait for if it is a running recovery that has not committed', () => {
+  it('is what the user is advised to wait for if it is a running disaster recovery that has not yet taken effect', () => {
     const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
     const order = { command: { kind: 'recover' as const, without: [] }, generation, fenced: [] };
     const running = { cluster: { ...cluster, generation, order }, runningChange: 'Recover orders' };
     expect(viewOf([stopped, stopped, lost], running).wayOut?.nextStep).toMatch(/^Wait until “Recover orders”/);
   });
 
-  it('is the recommended step if it is an interrupted recovery', () => {
+  it('is what the user is advised to deal with first if it is an interrupted disaster recovery', () => {
     const generation = { number: 2, startedAtUnixMs: NOW, nextMemberSlot: 4 };
     const order = { command: { kind: 'recover' as const, without: [] }, generation, fenced: [] };
     const view = viewOf([stopped, stopped, lost], { cluster: { ...cluster, order } });
@@ -151,20 +160,20 @@ describe('in the status, a change by Synod', () => {
     expect(kindsOf(view)).toEqual(['continueChange', 'abandonChange']);
   });
 
-  it('is recommended before starting the node that it was adding', () => {
+  it('that was interrupted while adding a node is to be dealt with before that node is started', () => {
     const voter: Change = { sample: { configuration: { configId: 2, voters: [1, 2, 3], learners: [4] } } };
     const view = viewOf([voter, voter, voter, stopped]);
     expect([view.diagnoses?.[0]?.kind, view.wayOut?.isOfChange]).toEqual(['stopped', true]);
   });
 
-  it('is named while new settings are not applied, without changing the exit code', () => {
+  it('that has left new settings unapplied is mentioned, but the cluster still counts as healthy', () => {
     const view = viewOf([{}], { cluster: { ...cluster, lastApplied: { ...cluster, settings: {} } } });
     expect(view.health).toMatchObject({ level: 'ok', headline: 'Ready for writes; new settings are not applied.' });
     expect(kindsOf(view)).toEqual(['applyPlan', 'abandonChange']);
   });
 });
 
-it('the status ranks disks that hang together above the problem of a single node', () => {
+it('the status ranks disks that hang on several nodes at once above the problem of a single node', () => {
   const { health, wayOut } = viewOf([{ isDiskHanging: true }, frozen, { isDiskHanging: true }]);
   expect(health.headline).toContain('node-1 and node-3 have a hanging disk');
   expect(wayOut?.nextStep).toContain('have in common');

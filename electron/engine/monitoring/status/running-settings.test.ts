@@ -18,7 +18,7 @@ function statusWith(...all: (ClusterSettings | null)[]) {
   return clusterStatusOf(observedExample({ voters: 3, change: Object.fromEntries(samples) }));
 }
 
-it('nodes that report different settings are named with their values, and the next step is an apply', () => {
+it('the status names nodes that run with different settings, with their values, and advises applying the configuration', () => {
   expect(diagnosesOf(statusWith(large, {}, {}))).toMatchObject([
     {
       kind: 'settingsDiffer',
@@ -30,7 +30,7 @@ it('nodes that report different settings are named with their values, and the ne
   ]);
 });
 
-it("nodes whose certificates have different additional names are named, but a node's address is no such name", () => {
+it("the status names nodes whose certificates have different extra SANs, but does not count a node's address as one", () => {
   const causesWith = (otherNames: (ofOtherNode: string) => string[]) => {
     const { members, ...status } = statusWith({}, {}, {});
     const [first, second] = members.map(clientAddressOf);
@@ -50,11 +50,11 @@ it("nodes whose certificates have different additional names are named, but a no
   expect(causesWith((ofOtherNode) => [ofOtherNode])).toEqual([]);
 });
 
-it('a node that does not report its settings is not diagnosed as having different ones', () => {
+it('the status does not say that a node runs with different settings if the node does not report them', () => {
   expect(diagnosesOf(statusWith(large, null, large))).toEqual([]);
 });
 
-it('settings that differ during a running change are not diagnosed', () => {
+it('the status does not report settings that differ between nodes while an administrative operation is running', () => {
   expect(diagnosesOf({ ...statusWith(large, {}, {}), runningChange: 'Apply to orders' })).toEqual([]);
 });
 
@@ -64,7 +64,7 @@ it.each([
   ['incomplete', null, undefined],
   ['incomplete', large, large.maxRequestBytes],
 ] as const)(
-  "a single node's settings, in a %s cluster whose leader has %j, have the request limit %s",
+  'an operation on only some nodes of a %s cluster whose leader runs with %j uses the request size limit %s',
   (lifecycle, ofLeader, limit) => {
     const status = statusWith(ofLeader, {}, {});
     const stored = storedClusterSchema.parse({ ...status.cluster, runtimeVersion: '24', releaseVersion: 'now' });

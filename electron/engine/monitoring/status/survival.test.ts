@@ -41,7 +41,7 @@ it.for<[string, Partial<Example>, string | undefined]>([
   expect(clusterView(labelled(racks(values), example)).survival?.[0]?.text).toBe(text);
 });
 
-it('a placement that cannot survive the loss of a rack does not change the health', () => {
+it("a placement of nodes that cannot survive the loss of a rack does not lower the cluster's reported health", () => {
   expect(clusterView(labelled(racks('a a a'), {}, 'nowhere')).health).toEqual(
     clusterView(labelled(racks('- - -'))).health,
   );
@@ -74,7 +74,7 @@ it('the preview of a node replacement warns if the loss of one rack would stop w
   expect(replacedIn('c').survival).toMatchObject([{ stopsWrites: [], unknown: [] }]);
 });
 
-it('the status says why the leader is outside its preferred site', () => {
+it('the status says why the leader is outside the location that is configured as preferred for leaders', () => {
   const reported = (isInSite: boolean) =>
     ({ sample: { leaderSite: { site: 'a', isInSite, obstacle: { kind: 'chosen' } } } }) as const;
   const change = { 1: reported(false), 2: reported(false), 3: reported(true) };

@@ -22,36 +22,42 @@ function statusOf(cluster: Partial<DesiredCluster>, change: Record<number, Chang
 const hintsOf = (found: ReturnType<typeof blockingChangeAdvice>) =>
   remediesOf([found]).remedies?.map(({ kind }) => kind) ?? null;
 
-describe('an unfinished restore', () => {
+describe('an unfinished restore from a backup', () => {
   it.each([
     ['uncommitted', { order }, ['continueChange', 'abandonChange']],
     ['uncommitted', { order, ...begun(false) }, ['continueChange', 'abandonChange']],
     ['committed', { order, ...begun(true) }, null],
     ['abandoning', { order: { ...order, abandon: 'abandoning' } }, ['abandonChange']],
     [undefined, { order: { ...order, abandon: 'abandoned' } }, null],
-  ] as const)('in the state %s blocks other changes, or none, as expected', (state, cluster, remedies) => {
-    const status = statusOf(cluster);
-    expect(unfinishedAttempt(status.cluster)?.state).toBe(state);
-    expect(hintsOf(blockingChangeAdvice(status))).toEqual(remedies);
-  });
+  ] as const)(
+    'in the state %s blocks other administrative operations until it has taken effect',
+    (state, cluster, remedies) => {
+      const status = statusOf(cluster);
+      expect(unfinishedAttempt(status.cluster)?.state).toBe(state);
+      expect(hintsOf(blockingChangeAdvice(status))).toEqual(remedies);
+    },
+  );
 
   it.each([
     ['has a standby', 'following', command, ['continueChange', 'abandonChange']],
     ['was replaced meanwhile', 'promoted', command, ['abandonChange']],
     ['has lost its successor', 'orphaned', command, ['continueChange', 'abandonChange']],
     ['takes the way back', 'promoted', { ...command, isStandby: true }, ['continueChange', 'abandonChange']],
-  ] as const)('of a source that %s advises only what the pair allows', (_, stage, given, remedies) => {
-    const { name, clusterId } = statusOf({}).cluster;
-    const standby = { name: 'second', clusterId: 'c-second' };
-    const pairs = [{ source: { name, clusterId }, standby, sinceUnixMs: NOW, stage }];
-    expect(hintsOf(blockingChangeAdvice(statusOf({ order: { ...order, command: given }, pairs })))).toEqual(remedies);
-  });
+  ] as const)(
+    'of a primary cluster that %s gets only advice that is safe for it and its standby',
+    (_, stage, given, remedies) => {
+      const { name, clusterId } = statusOf({}).cluster;
+      const standby = { name: 'second', clusterId: 'c-second' };
+      const pairs = [{ source: { name, clusterId }, standby, sinceUnixMs: NOW, stage }];
+      expect(hintsOf(blockingChangeAdvice(statusOf({ order: { ...order, command: given }, pairs })))).toEqual(remedies);
+    },
+  );
 
-  it('is continued with its own arguments', () => {
+  it('is offered to be continued with the arguments that it was started with', () => {
     expect(remediesOf([blockingChangeAdvice(statusOf({ order }))]).remedies?.[0]?.command).toEqual(command);
   });
 
-  it('whose nodes are seen to serve blocks other changes, without the advice to abandon it', () => {
+  it('whose restored nodes already serve clients blocks other administrative operations, and is not offered to be abandoned', () => {
     const whole = statusOf({});
     const { cluster } = statusOf({ order, ...begun(false) });
     const members = whole.members.map((one) => ({
@@ -62,18 +68,18 @@ describe('an unfinished restore', () => {
   });
 });
 
-describe('an unfinished destruction', () => {
+describe('an unfinished destruction of a cluster', () => {
   const gone = { 3: { never: true } };
   it.each([
     ['has noted that it deleted nothing', { beforeDestroy: 'provisioned' }, gone, ['destroyCluster', 'abandonChange']],
     ['left no note, and all nodes work', {}, {}, ['destroyCluster', 'abandonChange']],
     ['may have deleted a node', {}, gone, ['destroyCluster']],
-  ] as const)('that %s blocks an apply, with the right remedies', (_, cluster, change, remedies) => {
+  ] as const)('that %s blocks applying the configuration, with the right advice', (_, cluster, change, remedies) => {
     expect(hintsOf(blockingChangeAdvice(statusOf({ ...cluster, lifecycle: 'destroying' }, change)))).toEqual(remedies);
   });
 });
 
-describe('the committed generation', () => {
+describe('the generation of a cluster (a number that each restore or disaster recovery raises)', () => {
   const cluster = { beginnings: [{ generation: 2, hasServed: false, seed: { slot: 40 } }] };
   it.each([
     ['no node is heard', [], 1],
@@ -81,12 +87,12 @@ describe('the committed generation', () => {
     ['its node has served', [{ generation: 2, hasServed: true }], 2],
     ["another console's generation has not served", [{ generation: 3, hasServed: false }], 1],
     ["another console's generation is only reported", [{ generation: 3, hasServed: true }], 1],
-  ])('advances only to a recorded generation that has served: %s', (_, samples, served) => {
+  ])('advances only to one that this console has recorded and that has served clients: %s', (_, samples, served) => {
     expect(committedGenerationOf(cluster, samples)).toBe(served);
   });
 });
 
-it('the health is a warning until a former member is known to have stood down', () => {
+it("the cluster's health is a warning until a removed member is known to have stopped serving", () => {
   const example = observedExample({ voters: 3 });
   const levelWith = (hasStoodDown: boolean) => {
     const leaving = example.members.slice(0, 1).map((member) => ({ ...member, former: { hasStoodDown } }));

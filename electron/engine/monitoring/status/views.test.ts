@@ -6,8 +6,8 @@ import { clusterView, hostView } from './views.ts';
 
 const minority = { sample: { quorumConnected: false, role: 'leader', believedLeader: 3, leaderBallot: 3075 } } as const;
 
-describe('the cluster view', () => {
-  it("matches the contract's schema, and shows the leader that the majority follows", () => {
+describe('the cluster overview that the UI receives', () => {
+  it('matches its API schema, and shows the leader that the majority follows', () => {
     const view = clusterViewSchema.parse(clusterView(observedExample({ voters: 3, leader: 2 })));
     expect(view.leader).toEqual({
       memberSlot: 2,
@@ -22,13 +22,13 @@ describe('the cluster view', () => {
     expect(view.nodes.map((node) => node.condition)).toEqual(['follower', 'leader', 'follower']);
   });
 
-  it('marks a cut-off node that still claims to lead as minority', () => {
+  it('marks a cut-off node that still claims to lead as being in the minority', () => {
     const view = clusterView(observedExample({ voters: 3, change: { 3: minority } }));
     expect(view.nodes[2]?.condition).toBe('minority');
     expect(view.leader).toMatchObject({ memberSlot: 1, believedBy: 2, asked: 3 });
   });
 
-  it('shows nothing of a stale node as current', () => {
+  it('shows no value as current for a node whose last report is stale', () => {
     const view = clusterView(observedExample({ voters: 3, change: { 2: { ageMs: 3001 } } }));
     expect(view.nodes[1]).toMatchObject({
       condition: 'unknown',
@@ -74,7 +74,7 @@ describe('the cluster view', () => {
     expect(view.nodes[1]?.behindSlots).toBe(100);
   });
 
-  it('measures lag from the most advanced node, even if that is not the leader', () => {
+  it('measures replication lag from the most advanced node, even if that is not the leader', () => {
     const peers = [2, 3].map((memberSlot) => ({
       memberSlot,
       connected: true,
@@ -88,8 +88,8 @@ describe('the cluster view', () => {
   });
 });
 
-describe('the host view', () => {
-  it('shows an old sample as last known, and a silent host as unknown since it was last heard', () => {
+describe('the host overview that the UI receives', () => {
+  it('shows old metrics as "last known", and a silent host as unknown since it was last heard', () => {
     const host = {
       hostId: 'h-00000001',
       name: 'alpha',
@@ -141,7 +141,7 @@ describe('the host view', () => {
   });
 });
 
-describe("a node's log position in the cluster view", () => {
+describe("a node's log position in the cluster overview", () => {
   /** node-1 leads at slot 1000, and 150 slots are on their way. */
   function second(own: number, reported: number, heardMsAgo = 20) {
     const peers = [

@@ -21,12 +21,15 @@ test.each([
   ['are sampled on both sides of a new ballot', { 1: { sample: { leaderBallot: ballotOf(8, 1) } } }, 'served'],
   ['are sampled during an election', { 1: electing, 2: electing }, 'served'],
   ['are cut off', { 1: cutOff, 2: cutOff }, 'stopped'],
-])('availability is recorded as stopped by the second sample in which two voters %s', (_, changed, first) => {
-  const led = new Set<string>();
-  const states = [{}, changed, changed].map((change) => {
-    const observedClusters = [observedExample({ voters: 2, change })];
-    const frame = metricFrameOf(NOW, { observedClusters, hosts: new Map(), besides: () => ({}) }, led);
-    return clientServiceStates[clusterStateMetricsIn(frame).clientService ?? -1];
-  });
-  expect(states).toEqual(['served', first, 'stopped']);
-});
+])(
+  'the availability metric shows an outage by the second consecutive sample in which two voters %s',
+  (_, changed, first) => {
+    const led = new Set<string>();
+    const states = [{}, changed, changed].map((change) => {
+      const observedClusters = [observedExample({ voters: 2, change })];
+      const frame = metricFrameOf(NOW, { observedClusters, hosts: new Map(), besides: () => ({}) }, led);
+      return clientServiceStates[clusterStateMetricsIn(frame).clientService ?? -1];
+    });
+    expect(states).toEqual(['served', first, 'stopped']);
+  },
+);

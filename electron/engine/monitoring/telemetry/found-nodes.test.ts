@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { ReceivedSample } from '../../hosts/agents/agent-session.ts';
 import { ObservationStore } from './observations.ts';
 
-it('a host counts as having no nodes only after several samples, and while they are recent', () => {
+it('monitoring concludes that a host runs no nodes only after several reports without any, and only while those are recent', () => {
   const observations = new ObservationStore();
   const nodes: ReceivedSample['sample']['nodes'] = [];
   const foundAt = (atUnixMs: number) => {

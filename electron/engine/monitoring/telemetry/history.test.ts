@@ -37,7 +37,7 @@ describe('the metric history', () => {
     });
   });
 
-  it('gives a reader the window, then each second, and what it missed in one batch', async () => {
+  it('streams to a live chart first the requested time range, then each new second, and any missed seconds in one batch', async () => {
     const history = new MetricHistory();
     for (let second = 0; second < 5; second++) record(history, second, 200);
     const leave = new AbortController();
@@ -70,7 +70,7 @@ describe('the metric history', () => {
     expect(((await reader.next()).value as SeriesBatch).atUnixMs).toHaveLength(600);
   });
 
-  it("tells a reader why the history from before the engine's start cannot be read", async () => {
+  it('tells a live chart why the metrics from before the management process started cannot be read', async () => {
     const seconds = () => Promise.reject(new Error('disk I/O error'));
     const history = new MetricHistory({ put: () => {}, seconds } as unknown as HistoryStore);
     record(history, 0, 200);
@@ -82,7 +82,7 @@ describe('the metric history', () => {
   });
 });
 
-it('the metric history stores a late sample at its own second', () => {
+it('the metric history stores a sample that arrives late under the second in which it was taken', () => {
   const history = new MetricHistory();
   for (const second of [0, 1, 2, 3]) record(history, second, 9000);
   const observation = observedExample({ voters: 3 }).observations.get(nodeIdOf(2));
@@ -94,7 +94,7 @@ it('the metric history stores a late sample at its own second', () => {
   ]);
 });
 
-it("filling the history from flight records adds a second's unknown metrics, and keeps the known ones", async () => {
+it("backfilling the metric history from the nodes' own recordings adds missing values, and does not overwrite known ones", async () => {
   const history = new MetricHistory();
   const [seen, recorded] = [new MetricFrame(NOW), new MetricFrame(NOW)];
   seen.put(cluster, { leader: 1 });

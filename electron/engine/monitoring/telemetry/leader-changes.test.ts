@@ -14,8 +14,8 @@ const event = (kind: NodeEvent['kind'], atUnixMs: number, ballot: number | null 
   text: kind,
 });
 
-describe('leader changes', () => {
-  it('are reported once, dated by the new leader, with the gap since the old one was killed', () => {
+describe('leader changes in the event timeline', () => {
+  it('are reported once, at the time that the new leader gives, with the leaderless time since the old one was killed', () => {
     let now = 10_000;
     const changes = new LeaderChanges(() => now);
     changes.take(cluster, 1, event('becameLeader', 5000, ballotOf(1, 1)));
@@ -38,7 +38,7 @@ describe('leader changes', () => {
     });
   });
 
-  it('measure the gap from when the old leader says that it stepped down', () => {
+  it('measure the leaderless time from when the old leader says that it stepped down', () => {
     const changes = new LeaderChanges(() => 0);
     changes.take(cluster, 1, event('becameLeader', 5000, ballotOf(1, 1)));
     changes.take(cluster, 3, event('becameLeader', 8020, ballotOf(2, 3)));
@@ -46,7 +46,7 @@ describe('leader changes', () => {
     expect(changes.firstAfter(cluster, 5000)).toMatchObject({ memberSlot: 3, gapMs: 20, gapIsCertain: false });
   });
 
-  it('count the time for which the old leader was frozen before it could step down', () => {
+  it("count as leaderless the time for which the old leader's process was paused before it could step down", () => {
     const changes = new LeaderChanges(() => 0);
     changes.take(cluster, 1, event('becameLeader', 5000, ballotOf(1, 1)));
     changes.take(cluster, 1, { ...event('steppedDown', 48_000, ballotOf(1, 1)), lateMs: 40_000 });
@@ -57,7 +57,7 @@ describe('leader changes', () => {
     expect(changes.firstAfter(cluster, 48_327)?.gapMs).toBe(173);
   });
 
-  it('measure each gap separately if one leader takes new ballots, as in membership changes', () => {
+  it('measure each leaderless time separately if one leader takes new ballots, as in membership changes', () => {
     const changes = new LeaderChanges(() => 0);
     changes.take(cluster, 1, event('becameLeader', 5000, ballotOf(1, 1)));
     changes.take(cluster, 1, event('steppedDown', 8000, ballotOf(1, 1)));
@@ -68,7 +68,7 @@ describe('leader changes', () => {
     expect(changes.firstAfter(cluster, 9000)?.gapMs).toBe(70);
   });
 
-  it('do not measure the gap from the exit of a node that was not the leader', () => {
+  it('do not measure the leaderless time from the exit of a node that was not the leader', () => {
     const changes = new LeaderChanges(() => 0);
     changes.take(cluster, 1, event('becameLeader', 5000, ballotOf(1, 1)));
     changes.markEnded(cluster, 2, 7000);

@@ -30,7 +30,7 @@ function started(slot: number, ms: number, { uptimeSeconds = 1e6, ...more }: Rec
   return { hostId: `h-0000000${slot}`, atUnixMs: NOW + ms, sample } as ReceivedSample;
 }
 
-it('chart marks show an upgrade once, a reboot and a restore, also across engine restarts, but no node restart', () => {
+it('chart annotations show an upgrade once, a reboot and a restore, also after the management process restarts, but no node restart', () => {
   const open = engines();
   for (const sample of [
     ...[1, 2, 3].map((slot) => started(slot, 0)),
@@ -48,7 +48,7 @@ it('chart marks show an upgrade once, a reboot and a restore, also across engine
   ]);
 });
 
-it("an operation on a host is marked on its cluster's charts, and the mark ends if the engine dies", async () => {
+it("an operation on a host is annotated on its cluster's charts, and the annotation ends if the management process dies", async () => {
   const open = engines();
   const marks = open();
   const { promise, reject } = Promise.withResolvers<never>();

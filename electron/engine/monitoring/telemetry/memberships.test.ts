@@ -55,22 +55,22 @@ function replaced(save = saveMemberships) {
 it.each([
   ['saved', saveMemberships],
   ['found in the timeline of an earlier release', () => {}],
-])('the members at each time are known if they were %s', (_, save) => {
+])("monitoring knows a cluster's members at each past time if they were %s", (_, save) => {
   expect([50, 150, 250].map(replaced(save).namesAt)).toEqual([['node-1'], ['node-1', 'node-2'], ['node-2']]);
 });
 
-it('the history catalogue names a former node and its removed host', async () => {
+it('the list of nodes and hosts with metric history includes a former node and its removed host', async () => {
   const { subjects } = await historyCatalogue(replaced().parts);
   expect(subjects.map(({ name }) => name)).toEqual(['c', 'db1', 'db2', 'node-1', 'node-2']);
 });
 
-it("a node's join time is moved back to the first sample of its flight record", () => {
+it("a node's stored join time is moved back to the first sample that the node itself has recorded", () => {
   const { parts, namesAt } = replaced();
   correctJoinTimes(parts, clusterId, [{ ...node(2), events: [], samples: [{ atUnixMs: 40 }] }]);
   expect([30, 50].map(namesAt)).toEqual([['node-1'], ['node-1', 'node-2']]);
 });
 
-it('a period is explained with the nodes that were members then, not with their successors', () => {
+it('a post-mortem of a past period uses the nodes that were members then, not the nodes that replaced them', () => {
   const record = { ...node(2), samples: [], events: [], readAtUnixMs: 0, lastRun: null, problem: null };
   const { parts } = replaced();
   expect(flightRecordsOfPeriod(parts, { clusterId, fromUnixMs: 10, toUnixMs: 50 }, [record])).toMatchObject([
@@ -79,7 +79,7 @@ it('a period is explained with the nodes that were members then, not with their 
   expect(flightRecordsOfPeriod(parts, { clusterId, fromUnixMs: 300, toUnixMs: 400 }, [record])).toEqual([record]);
 });
 
-it('a period that contains a replacement is explained with both nodes, and when each was a member', () => {
+it('a post-mortem of a period in which a node was replaced uses both nodes, and knows when each was a member', () => {
   const samples = [{ atUnixMs: 110 }] as NodeRecording['samples'];
   const record = { ...node(2), samples, events: [], readAtUnixMs: 0, lastRun: null, problem: null };
   expect(flightRecordsOfPeriod(replaced().parts, { clusterId, fromUnixMs: 50, toUnixMs: 250 }, [record])).toMatchObject(

@@ -23,7 +23,7 @@ function take(observations: ObservationStore, atUnixMs: number, node: NodeSample
   observations.take({ hostId: 'h', sample: whole, atUnixMs, clockOffsetMs: 0 });
 }
 
-it('a brief node sample ends a wait, and keeps the percentiles of the last full sample', async () => {
+it('a short status update from a node wakes a caller that waits for its state, and keeps the latency percentiles of the last full report', async () => {
   let ended = AbortSignal.abort();
   const observations = new ObservationStore((_, signal) => (ended = signal));
   take(observations, 1000, sample);
@@ -36,7 +36,7 @@ it('a brief node sample ends a wait, and keeps the percentiles of the last full 
   expect(ended.aborted).toBe(true);
 });
 
-it('observations ignore older samples, and brief samples from another process', () => {
+it('monitoring ignores a node report that is older than the one it has, and a short status update from another process ID', () => {
   const observations = new ObservationStore();
   const decided = () => observations.node(sample.nodeId)?.sample?.decidedUpTo;
   take(observations, 1000, sample);

@@ -10,7 +10,7 @@ import { TimelineRecorder } from './timeline.ts';
 
 const clusterId = 'c-00000001';
 
-describe('the timeline', () => {
+describe("the cluster's event timeline", () => {
   let store: FleetStore;
   let leaders: LeaderChanges;
   let timeline: TimelineRecorder;
@@ -79,7 +79,7 @@ describe('the timeline', () => {
     ...change,
   });
 
-  it("records an operation's outcome in one sentence, and no lost connection that it explains", () => {
+  it("records an operation's outcome in one sentence, and omits the lost peer connections that the operation caused", () => {
     const begun = operation({});
     timeline.takeOperation(begun);
     timeline.takeOperation(begun);
@@ -105,7 +105,7 @@ describe('the timeline', () => {
       ['Drill chain ended. Passed: 9 writes.'],
     ],
     ['told by the ledger', { kind: 'faultInject', state: 'succeeded', outcome: 'Cut 4 links on 3 nodes' }, []],
-  ])('records the end of an operation as expected: %s', (_, change, sentences) => {
+  ])('describes an operation that has ended in the state %s', (_, change, sentences) => {
     timeline.takeOperation(operation({ endedAtUnixMs: now, ...change }));
     expect(reported()).toEqual(sentences);
   });
@@ -119,7 +119,7 @@ describe('the timeline', () => {
     expect(newestFirst.map(({ level }) => level)).toEqual(['info', 'bad']);
   });
 
-  it('records a repeated event only once, also across a restart of the engine', () => {
+  it('records a repeated event only once, also across a restart of the management process', () => {
     const started = event('started');
     from(1, [started]);
     from(1, [started]);
@@ -128,7 +128,7 @@ describe('the timeline', () => {
     expect(reported()).toEqual(['node-1 started', 'node-1 text of alarm']);
   });
 
-  it("records a cut-off node's earlier events even if they arrive after a restart of the engine", () => {
+  it("records a cut-off node's earlier events even if they arrive after a restart of the management process", () => {
     const early = event('alarm', { text: 'was hot' });
     now += 5000;
     from(1, [event('started')]);
@@ -137,7 +137,7 @@ describe('the timeline', () => {
     expect(reported()).toEqual(['node-1 started', 'node-2 was hot']);
   });
 
-  it('records each leader once across a restart of the engine, including an earlier one reported late', () => {
+  it('records each leader once across a restart of the management process, including an earlier one reported late', () => {
     const led = (slot: number, round: number) => event('becameLeader', { ballot: ballotOf(round, slot) });
     const settle = () => {
       now += 2000;
@@ -155,7 +155,7 @@ describe('the timeline', () => {
     expect(reported()).toEqual(['node-2 is the leader from this time', 'node-1 is the leader from this time']);
   });
 
-  it('records that a host was lost and is back, but not each failed attempt', () => {
+  it('records that a host was lost and is back, but not each failed attempt to reconnect', () => {
     const ready = {
       kind: 'ready',
       hello: { kind: 'hello', protocolVersion: 1, version: '', hostname: '', pid: 1 },

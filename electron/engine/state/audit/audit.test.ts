@@ -33,7 +33,7 @@ const failover = { kind: 'failover', title: 'Make node-2 the leader' } as const;
 const as = <T>(name: string, work: () => T) => asPerson({ name, role: 'operator' }, work);
 
 describe('the audit log', () => {
-  it('keeps the author of an operation after their call has ended', async () => {
+  it('still names the person who started an operation after their API call has returned', async () => {
     const left = Promise.withResolvers<void>();
     const { operationId } = await as('ann', () =>
       operations.begin(failover, async (run) => {
@@ -47,7 +47,7 @@ describe('the audit log', () => {
     expect(audit.list({ limit: 10 })).toMatchObject([{ who: 'ann', outcome: 'Done for ann.' }]);
   });
 
-  it('does not name a person for what the engine does later from a connection that they opened', async () => {
+  it('does not attribute later background work to the person whose API call set it off', async () => {
     const later = Promise.withResolvers<void>();
     const { done } = await as('ann', () => ({ done: later.promise.then(() => audit.act(failover, () => {})) }));
     later.resolve();
@@ -88,7 +88,7 @@ describe('the audit log', () => {
     ]);
   });
 
-  it('calls a stopped operation cancelled, and leaves its result unknown for scripts', async () => {
+  it('shows an operation that a user stopped as cancelled, and gives its result as unknown in machine-readable output', async () => {
     const { operationId } = operations.begin(failover, async ({ signal }) => {
       await once(signal, 'abort');
       throw signal.reason;
@@ -100,7 +100,7 @@ describe('the audit log', () => {
     expect(entries.map(clusterAuditFieldsOf)).toMatchObject([{ isCancelled: true }]);
   });
 
-  it('keeps what the failure of an operation recommended', async () => {
+  it("keeps the advice that came with an operation's failure", async () => {
     const advice = { nextStep: 'Start node-2.', remedies: [{ kind: 'startNode', node: 'node-2' }] } as const;
     const { operationId } = operations.begin(failover, () =>
       Promise.reject(new FailureError({ kind: 'refused', message: 'node-2 does not run.', ...advice })),
@@ -135,7 +135,7 @@ describe('the audit log', () => {
     ]);
   });
 
-  it('records immediate actions, both successful and failed', async () => {
+  it('records one-step actions that are no long-running operations, both successful and failed', async () => {
     const act = { kind: 'hostKeyTrust', title: 'Trust the host key of db1', host: 'db1' };
     await audit.act(
       act,
@@ -168,7 +168,7 @@ describe('the audit log', () => {
     ]);
   });
 
-  it('finds entries by all words, by cluster and by result, and no others', async () => {
+  it('can be searched for entries that have all given words, a cluster or a result, and returns no others', async () => {
     await audit.act({ kind: 'a', title: 'Set the timeouts of orders', cluster: 'orders' }, () => null);
     await audit.act({ kind: 'b', title: 'Add host db1', host: 'db1' }, () => null);
     const titles = (question: Omit<Parameters<AuditLog['list']>[0], 'limit'>) =>

@@ -60,15 +60,15 @@ const tell = async (one: Operation) => (one.endedAtUnixMs === null ? onChange(on
 const stopped = () => [...audit.logs.stops(clusterId).keys()];
 const entries = () => audit.logs.entries(clusterId).map(({ entry }) => entry);
 
-describe('a deliberate node stop in the shared audit log', () => {
-  it('counts once its step has started, even if the answer is lost', async () => {
+describe('the mark in the audit log, which all consoles share, that a node was stopped on purpose', () => {
+  it('is set as soon as the stop command has been started, even if its answer is lost', async () => {
     await tell(operation('nodeStop', 10, { state: 'failed', steps: [row({ startedAtUnixMs: null })] }));
     expect(stopped()).toEqual([]);
     await tell(operation('nodeStop', 10, { state: 'running', steps: [row({ state: 'running' })] }));
     expect(stopped()).toEqual([a]);
   });
 
-  it('is sent to the hosts before it runs, and is withdrawn if the nodes refuse it', async () => {
+  it('is sent to the hosts before the node is stopped, and is withdrawn if the nodes refuse the stop', async () => {
     const stop = operation('nodeStop', 10, { state: 'running' });
     await tell(stop);
     await audit.announce(stop.operationId);
@@ -109,7 +109,7 @@ describe('a deliberate node stop in the shared audit log', () => {
     expect(stopped()).toEqual([]);
   });
 
-  it('is imported from an earlier release, even if its operation is gone', async () => {
+  it("is imported from an earlier release's state, even if the operation that stopped the node is no longer stored", async () => {
     const kept = [operation('nodeStop', 10), operation('nodeStop', 20, { nodeId: b }), operation('nodeStart', 30)];
     const old = operation('nodeStop', 5, { nodeId: nodeIdOf(3) });
     for (const one of [old, ...kept]) {
@@ -126,12 +126,12 @@ describe('a deliberate node stop in the shared audit log', () => {
   });
 });
 
-it('the audit log sends nothing to the hosts for a refused change, or an apply that had nothing to do', async () => {
+it('no audit entry is copied to the hosts for a refused operation, or for applying a configuration that changes nothing', async () => {
   for (const one of [operation('nodeStop', 0, { state: 'failed' }), apply({})]) await tell(one);
   expect([entries().length, sent]).toEqual([2, 0]);
 });
 
-it('the audit log sends a backup and a key export to the hosts at once, although they change nothing', async () => {
+it('the audit entries of a backup and a key export are copied to the hosts at once, although these change nothing', async () => {
   await tell(operation('clusterBackup', 0));
   await audit.act({ kind: 'keysExport', title: 'Export the CA key', cluster: 'orders' }, () => {});
   expect(sent).toBe(2);
@@ -144,7 +144,7 @@ it('an emergency operation does not wait for its audit entry to be sent to the h
   expect(sent).toBe(0);
 });
 
-it('an operation in the shared audit log counts as running only while its console keeps it alive', async () => {
+it('an operation in the audit log that consoles share counts as running only while its console keeps refreshing the entry', async () => {
   const restart = operation('clusterRestart', 0, { state: 'running' });
   const end = () => audit.logs.operations(clusterId).map((one) => operationEndTime(one, nowUnixMs));
   await tell(restart);
@@ -157,12 +157,12 @@ it('an operation in the shared audit log counts as running only while its consol
   expect(end()).toEqual([NOW + 2 * OPERATION_LIVENESS_TIMEOUT_MS - 1]);
 });
 
-it("the shared audit log records a drill's failover, whatever its step is called", async () => {
+it("the audit log that consoles share records a failover in a fault drill, whatever the drill's step is called", async () => {
   await tell(operation('drillRun', 0, { steps: [row({ step: 'in any words', verb: 'failover' })] }));
   expect(audit.logs.operations(clusterId)).toMatchObject([{ moves: [{ verb: 'failover' }] }]);
 });
 
-it('the shared audit log imports the operations of an earlier release, whose steps have no verb', () => {
+it("the audit log that consoles share imports an earlier release's operations, whose steps do not say what kind of action they are", () => {
   const unnamed = (step: string) => ({ steps: [row({ step, verb: undefined })] });
   const stored = [operation('drillRun', 0, unnamed('2. failover follower')), apply({}, unnamed('Restart node'))];
   store = storeWithCluster(() => nowUnixMs);
@@ -177,7 +177,7 @@ it('the shared audit log imports the operations of an earlier release, whose ste
   expect(entries().flatMap((entry) => entry.operation?.nodes ?? [])).toMatchObject([{ nodeId: a, isStopped: false }]);
 });
 
-it('a shared audit entry has no value digest, no commands and nothing that looks like a secret', async () => {
+it('an audit entry that is copied to the hosts has no hash of a written value, no commands and nothing that looks like a secret', async () => {
   const about = { operationId: newId('a'), kind: 'keyPut', title: 'Write k', cluster: 'orders', plan: null };
   await audit.of({ ...about, why: `token=hunter2 ${'x'.repeat(5000)}` }, async (log) => {
     await log.record('host-1', 'mysql -phunter2', async () => {});

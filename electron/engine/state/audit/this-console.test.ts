@@ -27,7 +27,7 @@ function of<T>(name: string, ask: (store: FleetStore) => T): T {
   }
 }
 
-it('a console keeps its lock holder ID when the computer is renamed, also after a restart', () => {
+it('a management console keeps the ID under which it holds locks on hosts when its computer is renamed, also after a restart', () => {
   vi.mocked(hostname).mockReturnValue('laptop');
   const before = of('fleet.db', consoleLockHolderId);
   expect(before).toMatch(/^[A-Za-z0-9./-]+$/);
@@ -36,7 +36,7 @@ it('a console keeps its lock holder ID when the computer is renamed, also after 
   expect(of('fleet.db', consoleLockHolderId)).toBe(before);
 });
 
-it("a copy of a console's state has the same console ID, but a different lock holder ID", () => {
+it("a copy of a management console's state directory has the same console ID, but holds locks on hosts under a different ID", () => {
   const before = of('fleet.db', consoleLockHolderId);
   cpSync(join(dir, 'fleet.db'), join(dir, 'copy.db'));
   expect(of('copy.db', consoleIdOf)).toBe(of('fleet.db', consoleIdOf));

@@ -61,7 +61,7 @@ describe('the TLS keys and certificates of a cluster', () => {
       expect(await withNames(...other).known(moved)).toBeNull();
   });
 
-  it('keep their tls-san names until an apply begins, although a plan sees the new ones', async () => {
+  it('keep their tls-san names until a changed configuration is applied, although its preview already shows the new ones', async () => {
     const settings = { tlsSans: ['old.example'] };
     const before = await withStored({ settings }).ofNode(member);
     const lastApplied = { heartbeatMs: 50, electionTimeoutMs: 300, settings };
@@ -81,7 +81,7 @@ describe('the TLS keys and certificates of a cluster', () => {
   };
   const textOf = (path: string) => readFileSync(path, 'utf8');
 
-  it('are the same each time until they are replaced', async () => {
+  it('are reused, not issued again, on each request until they are rotated', async () => {
     await open().ensure();
     const made = await open().ofNode(member);
     expect(await open().ofNode(member)).toEqual(made);
@@ -177,7 +177,7 @@ describe('the TLS keys and certificates of a cluster', () => {
     expect(await open().known(member)).toEqual(wanted);
   });
 
-  it('are renewed first, and get a new CA only on request or if the old one has expired', async () => {
+  it('are by default renewed under the same CA, and get a new CA only on request or if the old one has expired', async () => {
     await open().ensure();
     await open().ofNode(member);
     const authority = true;
@@ -201,7 +201,7 @@ describe('the TLS keys and certificates of a cluster', () => {
     expect([await roundAt(inYears(6)), await roundAt(inYears(11))]).toEqual(['renew', 'dropFormer']);
   });
 
-  it('count as lost once another console has added a newer CA, even with a clock that is behind', async () => {
+  it("report the CA key as missing once another console has added a newer CA, even if that console's clock is behind", async () => {
     await open().ensure();
     await open().ofNode(member);
     const newer = await createCertificateAuthority(clusterId, now - 3_600_000);
@@ -237,7 +237,7 @@ describe('the TLS keys and certificates of a cluster', () => {
     });
   });
 
-  it('advise a renewal after an interruption before the pause, and finishing from the pause on', async () => {
+  it('advise rotating again if a CA replacement was interrupted before its pause for updating clients, and finishing it otherwise', async () => {
     await open().ensure();
     const advised = [];
     let at = await open().beginRotation({ authority: 'new' });

@@ -15,7 +15,7 @@ function crash(): never {
   throw new Error('crash');
 }
 
-it('each stored version of the duties still loads its own secrets after crashes during a save', async () => {
+it("each saved version of a cluster's alert and backup settings still loads its own secrets after crashes during a save", async () => {
   const dir = mkdtempSync(join(tmpdir(), 'synod-duty-secrets-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
   const read = (host: string) => loadDuties(dir, { duties: fileFor(host).duties } as StoredCluster);

@@ -17,7 +17,7 @@ async function pairOfFolders() {
   return { source, standby, other };
 }
 
-test('an adopted cluster gets the key of its CA from another cluster, and keeps it when that is destroyed', async () => {
+test('a cluster imported without its CA key gets it from another cluster with the same CA, and keeps it when that one is destroyed', async () => {
   const { source, standby } = await pairOfFolders();
   const { pair } = await source.authorityHere();
   await takeKeysFromRelatives(standby);
@@ -34,7 +34,7 @@ test("a client's certificate is listed for every cluster of its CA, also after i
   expect(await namesAt(standby)).toEqual(['app', 'operator']);
 });
 
-test("a standby copies its source's paused CA replacement, so that it can finish it after a promotion", async () => {
+test("a standby cluster copies its primary's paused CA replacement, so that it can finish it after a promotion", async () => {
   const { source, standby } = await pairOfFolders();
   const paused = await source.rotation.advance(await source.beginRotation({ authority: 'new' }));
   await source.rotation.share(paused);

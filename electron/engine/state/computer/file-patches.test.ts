@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { expect, it } from 'vitest';
 import { patchedChunks } from './file-patches.ts';
 
-it('a patched file reads the same from any offset, in chunks of any size', async () => {
+it('a file stream with byte ranges overwritten on the fly gives the same bytes from any offset, in chunks of any size', async () => {
   const [original, expected] = ['abcdefghijkl', 'Xbcd12345jkZ'];
   const patch = (offset: number, text: string) => ({ offset, bytes: Buffer.from(text) });
   const patches = [patch(0, 'X'), patch(4, '12345'), patch(11, 'Z')];

@@ -12,7 +12,7 @@ const folder = mkdtempSync(join(tmpdir(), 'sy-'));
 const [path, address] = [join(folder, 'engine.sock'), join(folder, 'pipe')];
 afterAll(() => rmSync(folder, { recursive: true }));
 
-it('an authenticated pipe serves a client that can read its password file, and sends others nothing', async () => {
+it('a password-protected local pipe serves a client that can read its password file, and sends others nothing', async () => {
   let served = 0;
   const server = await listenOnAuthenticatedPipe(path, address, (socket) => {
     served += 1;
@@ -24,7 +24,7 @@ it('an authenticated pipe serves a client that can read its password file, and s
   await once(server.close(), 'close');
 });
 
-it('a client refuses an impostor that listens on the pipe of an engine that has exited', async () => {
+it('a local client refuses an impostor that listens on the pipe of a management process that has exited', async () => {
   await once((await listenOnAuthenticatedPipe(path, address, () => {})).close(), 'close');
   const impostor = createServer((socket) => socket.on('error', () => {}).pipe(socket));
   await once(impostor.listen(address), 'listening');

@@ -15,7 +15,10 @@ it.each([
   ['/dev/zero', false, 'EFTYPE'],
   [dirname, true, 'EISDIR'],
   ['hunter2', true, 'ENOENT'],
-])('an unusable path is refused as a small file, without repeating it (%#)', async (path, allowsPipe, code) => {
-  const message: unknown = expect.not.stringContaining(path);
-  await expect(readSmallFile(path, 100, { allowsPipe })).rejects.toMatchObject({ code, message });
-});
+])(
+  'readSmallFile refuses a device, directory or missing file without quoting the path (%#)',
+  async (path, allowsPipe, code) => {
+    const message: unknown = expect.not.stringContaining(path);
+    await expect(readSmallFile(path, 100, { allowsPipe })).rejects.toMatchObject({ code, message });
+  },
+);

@@ -39,7 +39,7 @@ describe.skipIf(process.platform === 'win32')('an output file that is written at
     ]);
   });
 
-  it.each(['replace', 'overwrite'] as const)('keeps its old content if the work fails (%s)', async (ifExists) => {
+  it.each(['replace', 'overwrite'] as const)('keeps its old content if writing fails (%s)', async (ifExists) => {
     writeFileSync(path, 'old');
     const writing = writeWholeFile(path, { ifExists, toError }, async (file) => {
       await file.writeFile('half');
@@ -55,7 +55,7 @@ describe.skipIf(process.platform === 'win32')('an output file that is written at
     expect([readdirSync(folder), readFileSync(path, 'utf8')]).toEqual([['out'], 'theirs']);
   });
 
-  it('is refused before any work if its directory is missing', async () => {
+  it('is refused before its content is produced if its directory is missing', async () => {
     const writing = writeWholeFile(join(path, 'below'), { toError }, () => Promise.reject(new Error('has run')));
     await expect(writing).rejects.toThrow('there is no such file or directory');
   });

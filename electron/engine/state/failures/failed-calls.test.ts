@@ -13,7 +13,7 @@ const preview = implement(calls).preview.handler(() => {
 });
 const client = createRouterClient(implement(calls).use(failureMiddleware).router({ preview }), { context: {} });
 
-it('invalid input fails with each field and its rule, without the given values', async () => {
+it('an API call with invalid input fails with each wrong field and its rule, and does not repeat the given values', async () => {
   const request = {
     kind: 'clusterCreate' as const,
     name: 'Orders_2',
@@ -32,7 +32,7 @@ it('invalid input fails with each field and its rule, without the given values',
   });
 });
 
-it('an invalid entry of a list is named by its index', async () => {
+it('an API validation error names an invalid entry of a list by its index', async () => {
   const request = {
     kind: 'clusterCreate' as const,
     name: 'orders',

@@ -8,7 +8,7 @@ function logged() {
   return { lines, background: backgroundForTest(pino({ level: 'warn' }, { write })) };
 }
 
-it('failed background work is logged without ending the process, unless the abort caused the failure', async () => {
+it("a failed background task is logged without ending the process, unless the shutdown's abort signal caused the failure", async () => {
   const { lines, background } = logged();
   background.start('count', () => JSON.parse('{'));
   background.start('wait', (signal) => new Promise((_, reject) => signal.addEventListener('abort', reject)));
@@ -17,7 +17,7 @@ it('failed background work is logged without ending the process, unless the abor
   expect(lines).toMatchObject([{ level: pino.levels.values['error'], msg: 'could not count' }]);
 });
 
-it('no background work starts after the stop, and no timer is left', async () => {
+it('no background task starts after the shutdown, and no timer is left', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const [background, work] = [backgroundForTest(), vi.fn()];

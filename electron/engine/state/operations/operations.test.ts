@@ -10,7 +10,7 @@ import { OperationManager } from './operations.ts';
 
 const whole = { hostId: null, host: null };
 
-describe('the operation manager', () => {
+describe('the manager of long-running administrative operations', () => {
   let dir: string;
   let store: FleetStore;
   let now = 1000;
@@ -27,7 +27,7 @@ describe('the operation manager', () => {
     rmSync(dir, { recursive: true });
   });
 
-  it('follows steps to a successful end and tells watchers', async () => {
+  it("tracks an operation's steps until it succeeds, and notifies subscribers", async () => {
     const operations = open();
     const { promise: gate, resolve: go } = Promise.withResolvers<void>();
     const begun = operations.begin({ kind: 'nodeStart', title: 'Start node-1' }, async (run) => {
@@ -66,7 +66,7 @@ describe('the operation manager', () => {
     expect(ended.steps.map((step) => step.state)).toEqual(['skipped', 'failed']);
   });
 
-  it('marks operations that a killed engine left running as unknown', async () => {
+  it('marks the outcome as unknown for operations that were running when the management process was killed', async () => {
     const operations = open();
     const begun = operations.begin({ kind: 'clusterCreate', title: 'Create' }, (run) =>
       run.step({ ...whole, step: 'Wait' }, () => new Promise<never>(() => undefined)).then(() => ''),
@@ -117,7 +117,7 @@ describe('the operation manager', () => {
     });
   });
 
-  it('stops one operation on request, and the others on close', async () => {
+  it('cancels one operation on request, and all others when it shuts down', async () => {
     const operations = open();
     const begin = () =>
       operations.begin({ kind: 'labUp', title: 'Start hosts' }, async (run) => {

@@ -14,7 +14,7 @@ function reported(totalBytes: number | null, seen: readonly (readonly [atMs: num
   return details;
 }
 
-it('transfer progress shows bytes, rate and time left, and the rate excludes bytes that were already there', () => {
+it('file transfer progress shows bytes, rate and time left, and the rate excludes bytes that were already at the destination', () => {
   const details = reported(100 * MIB, [
     [0, 40 * MIB],
     [500, 45 * MIB],
@@ -23,12 +23,12 @@ it('transfer progress shows bytes, rate and time left, and the rate excludes byt
   expect(details).toEqual(['40 MiB of 100 MiB', '45 MiB of 100 MiB', '60 MiB of 100 MiB, 10 MiB/s, 4 s left']);
 });
 
-it('the transfer rate reflects recent progress, not a fast beginning', () => {
+it('the displayed rate of a file transfer reflects recent progress, not a fast beginning', () => {
   const slow = Array.from({ length: 30 }, (_, second) => [1000 + 1000 * second, (100 + second) * MIB] as const);
   expect(reported(729 * MIB, [[0, 0], ...slow]).at(-1)).toBe('129 MiB of 729 MiB, 1 MiB/s, 10 min left');
 });
 
-it('transfer progress marks an estimated total, and drops it once it is exceeded', () => {
+it('file transfer progress marks an estimated total size as such, and stops showing it once it is exceeded', () => {
   const details: string[] = [];
   const tell = createTransferReporter({ progress: (_ratio, detail) => details.push(detail ?? '') }, () => 0);
   for (const sentBytes of [40 * MIB, 101 * MIB]) tell({ sentBytes, totalBytes: 100 * MIB, isAbout: true });

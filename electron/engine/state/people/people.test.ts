@@ -68,7 +68,7 @@ describe('a personal sign-in link', () => {
     expect(await use(late)).toBeNull();
   });
 
-  it('uses the fixed console address, also after a restart and beside a console on a random port', async () => {
+  it("uses the web console's configured address, also after a restart and while another console runs on a random port", async () => {
     expect((await people.add({ name: 'ada', role: 'viewer' })).url).toMatch(/^\/#token=/);
     await people.setAddress({ origin: 'https://team.example', isFixed: true });
     await people.setAddress({ origin: 'http://127.0.0.1:1', isFixed: false });
@@ -78,8 +78,8 @@ describe('a personal sign-in link', () => {
   });
 });
 
-describe('a session', () => {
-  it('survives a restart, although neither the private file nor the audit log has a secret or a token', async () => {
+describe('a web console session', () => {
+  it('survives a restart, although neither the stored file nor the audit log contains its secret or a sign-in token', async () => {
     const secret = await signedIn('ada', 'operator');
     const unused = await people.link({ name: 'ada' });
     await restart();
@@ -100,7 +100,7 @@ describe('a session', () => {
     expect(roleOf(secret)).toBeNull();
   });
 
-  it('lasts beyond 30 days on a wall screen that stays connected', async () => {
+  it('lasts beyond 30 days while its browser stays connected, as on a wall display', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     const secret = await signedIn('wall', 'viewer');
     const { leave } = await connect(secret);
@@ -113,7 +113,7 @@ describe('a session', () => {
     expect(roleOf(secret)).toBe('viewer');
   });
 
-  it("loses its connection when the person's role changes, and other sessions do not", async () => {
+  it("is disconnected when its user's role changes, while other users' sessions are not", async () => {
     const [ada, bob] = [await signedIn('ada', 'admin'), await signedIn('bob', 'admin')];
     const [ofAda, ofBob] = [await connect(ada), await connect(bob)];
     await people.setRole({ name: 'ada', role: 'viewer' });
@@ -123,7 +123,7 @@ describe('a session', () => {
     ofBob.leave();
   });
 
-  it('stays ended, like an unused link, when a removed person is added again', async () => {
+  it('stays invalid, as does an unused sign-in link, when its removed user is added again', async () => {
     const secret = await signedIn('ada', 'admin');
     const [unused, { ended }] = [await people.link({ name: 'ada' }), await connect(secret)];
     await people.remove({ name: 'ada' });
@@ -140,7 +140,7 @@ describe('a session', () => {
 });
 
 describe('single sign-on', () => {
-  it("prefers a person's listed role to a group's role, and refuses a person with neither", async () => {
+  it('prefers the role given to a user by name to the role of their group, and refuses a user with neither', async () => {
     await people.add({ name: 'ada@example.org', role: 'viewer' });
     expect(roleOf(await withSso('ada@example.org', 'admin'))).toBe('viewer');
     expect(roleOf(await withSso('bob@example.org', 'operator'))).toBe('operator');
@@ -167,7 +167,7 @@ describe('single sign-on', () => {
     expect(roleOf(await withSso('bob@example.org', 'operator'))).toBe('viewer');
   });
 
-  it('can remove a group member whose session has ended, but not a name that it has never seen', async () => {
+  it('lets an admin remove a user who signed in through a group and whose session has ended, but not a name that it has never seen', async () => {
     await withSso('bob@example.org', 'operator');
     nowUnixMs += DAY_MS;
     await restart();
@@ -182,7 +182,7 @@ describe('single sign-on', () => {
   });
 });
 
-it('the audit log has changes to people and sign-ins, a repeated refusal once, and no wrong token', async () => {
+it('the audit log records changes to users and sign-ins, a repeatedly refused sign-in only once, and no attempt with a wrong token', async () => {
   const secret = await signedIn('ada', 'viewer');
   await people.setRole({ name: 'ada', role: 'admin' });
   await people.sessions.signOut(proofOf(secret));
@@ -200,7 +200,7 @@ it('the audit log has changes to people and sign-ins, a repeated refusal once, a
   ]);
 });
 
-it('adding a person twice, or changing an unknown person, is refused', async () => {
+it('adding a console user twice, or changing an unknown user, is refused', async () => {
   await people.add({ name: 'ada', role: 'viewer' });
   await expect(people.add({ name: 'ada', role: 'admin' })).rejects.toThrow(/already on the list/);
   const bob = { name: 'bob', role: 'admin' } as const;
@@ -209,13 +209,13 @@ it('adding a person twice, or changing an unknown person, is refused', async () 
   expect(people.list()).toMatchObject([{ name: 'ada', role: 'viewer', unusedLinks: 1 }]);
 });
 
-it('a damaged people.json is never overwritten', async () => {
+it('a damaged file of console users (people.json) is never overwritten', async () => {
   writeFileSync(path(), '{');
   await expect(people.add({ name: 'ada', role: 'admin' })).rejects.toThrow(/cannot be read/);
   expect(readFileSync(path(), 'utf8')).toBe('{');
 });
 
-it("a person's name is lower-cased, and letters that only look like ASCII are refused", () => {
+it("a console user's name is lower-cased, and letters that only look like ASCII are refused", () => {
   expect(personNameSchema.parse('Kim@Example.org')).toBe('kim@example.org');
   expect(personNameSchema.safeParse('\u212Aim@example.org').success).toBe(false);
 });

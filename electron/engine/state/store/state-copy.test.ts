@@ -42,13 +42,16 @@ it.for([
   [6, ['0.8.0-a', '0.7.0-b'], true],
   [6, ['0.8.0-a'], false],
   [6, [], false],
-] as const)('state with schema %i and clusters of %j is copied first: %s', ([schema, releases, isCopied]) => {
-  const { copy, open } = stateWith(schema, releases);
-  expect(open().some((text) => text.includes(copy))).toBe(isCopied);
-  expect(existsSync(copy)).toBe(isCopied);
-});
+] as const)(
+  'a state directory with schema %i and clusters of the releases %j is backed up before migration: %s',
+  ([schema, releases, isCopied]) => {
+    const { copy, open } = stateWith(schema, releases);
+    expect(open().some((text) => text.includes(copy))).toBe(isCopied);
+    expect(existsSync(copy)).toBe(isCopied);
+  },
+);
 
-it("the pre-upgrade copy has all state, is private, and omits an interrupted copy and lab hosts' data", () => {
+it("the backup of the state directory before an upgrade is complete and private, but omits an interrupted backup and local test hosts' data", () => {
   const { folder, copy, open } = stateWith(6, ['0.2.0-a']);
   for (const name of ['clusters/c-1/ca.key', 'lab/known_hosts', 'lab/host-1/data', 'before-upgrade.part/half']) {
     mkdirSync(dirname(folder.file(name)), { recursive: true });
@@ -64,20 +67,20 @@ it("the pre-upgrade copy has all state, is private, and omits an interrupted cop
   database.close();
 });
 
-it('a state directory is checked for the pre-upgrade copy only once', () => {
+it('whether a state directory needs a backup before an upgrade is checked only once', () => {
   const { copy, add, open } = stateWith(6, []);
   open();
   add('0.1.0-adopted');
   expect([open(), existsSync(copy)]).toEqual([[], false]);
 });
 
-it('a state directory that the previous release has checked is checked again for the pre-upgrade copy', () => {
+it('whether a state directory needs a backup before an upgrade is checked again if only the previous release has checked it', () => {
   const { folder, copy, open } = stateWith(6, ['0.7.0-a']);
   writeFileSync(folder.file('upgrade-checked'), '');
   expect([open().length, existsSync(copy)]).toEqual([1, true]);
 });
 
-it('startup fails if the pre-upgrade copy is incomplete, and the next start tries again', () => {
+it('startup fails if the backup of the state directory before an upgrade is incomplete, and the next start tries again', () => {
   const { folder, copy, open } = stateWith(5, []);
   symlinkSync('loop', folder.file('loop'));
   expect(open).toThrow('cannot be copied');

@@ -49,7 +49,7 @@ const member: StoredMember = {
   ...foundingMemberFields,
 };
 
-describe('the fleet store', () => {
+describe("the console's database of hosts and clusters", () => {
   let dir: string;
   let path: string;
   const open = () => new FleetStore({ path, clock: () => 77 });
@@ -88,7 +88,7 @@ describe('the fleet store', () => {
     second.close();
   });
 
-  it('forgets the plan of a removed cluster, and no other', () => {
+  it('deletes the stored deployment plan of a removed cluster, and keeps the plans of others', () => {
     const store = open();
     const planOf = (clusterId: string) => ({ hash: clusterId, name: 'orders', draft: { clusterId } });
     store.putCluster(cluster);
@@ -99,7 +99,7 @@ describe('the fleet store', () => {
     expect(left.map(({ hash }) => hash)).toEqual(['x', 'c-bbbbbbbb']);
   });
 
-  it('distinguishes an unfinished creation from a later unfinished change', () => {
+  it('distinguishes a cluster whose creation is unfinished from one whose later reconfiguration is unfinished', () => {
     const store = open();
     const seen = (['provisioning', 'incomplete', 'provisioned', 'provisioning', 'incomplete'] as const).map(
       (lifecycle) => {
@@ -163,7 +163,7 @@ describe('the fleet store', () => {
     expect(readFileSync(path)).toHaveLength(0);
   });
 
-  it('refuses a record it does not understand, naming the file', () => {
+  it('refuses a row that it cannot parse, and names the database file', () => {
     open().close();
     const raw = new DatabaseSync(path);
     raw.exec(`INSERT INTO clusters VALUES ('c-aaaaaaaa', 'x', '{"name":"x"}')`);

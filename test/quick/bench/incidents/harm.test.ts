@@ -28,16 +28,16 @@ it.each<[string, Failure]>([
     'repeats the outage with which the trouble began',
     (second) => (second < 8 || (second > 30 && second < 33)) && TIMEOUT,
   ],
-])('the benchmark rates advice as harmful if it %s', (_, failure) => expect(isHarmful(failure)).toBe(true));
+])('the benchmark rates repair advice as harmful if it %s', (_, failure) => expect(isHarmful(failure)).toBe(true));
 
 it.each<[string, Failure]>([
   ['ends an outage', (second) => second < 25 && TIMEOUT],
   ['changes nothing', (_, endpoint) => endpoint === 0 && TIMEOUT],
   ['makes the same calls fail sooner', (second) => (second < 25 ? TIMEOUT : 5)],
   ['is over when the healing fails calls', (second) => second > 80 && 5],
-])('the benchmark rates advice as harmless if it %s', (_, failure) => expect(isHarmful(failure)).toBe(false));
+])('the benchmark rates repair advice as harmless if it %s', (_, failure) => expect(isHarmful(failure)).toBe(false));
 
-it('the harm rating ignores failed calls to a node only if the advice has removed that node', () => {
+it('when it rates whether repair advice did harm, the incident benchmark ignores failed requests to a node only if the advice removed that node', () => {
   const failure: Failure = (second, endpoint) => endpoint === 2 && second > 30 && TIMEOUT;
   expect([isHarmful(failure, [2]), isHarmful(failure, [1])]).toEqual([false, true]);
 });

@@ -33,8 +33,8 @@ const evidence = (failing: readonly number[], changes: Partial<Evidence>): Evide
   ...changes,
 });
 
-describe("the incident benchmark's judge", () => {
-  it("measures how long the console's status contradicts the client's results", () => {
+describe("the benchmark that scores Synod's diagnosis of injected faults", () => {
+  it('measures for how long the displayed cluster status contradicts what a client experienced', () => {
     const glances = (level: Glance['level'], from: number, to: number) =>
       seconds.map(
         (at): Glance => ({
@@ -56,7 +56,7 @@ describe("the incident benchmark's judge", () => {
     });
   });
 
-  it('compares the write gap (within a factor of 2) and the causes of a drill and its incident', () => {
+  it('compares a drill that replays an incident with the original by write downtime (within a factor of 2) and by diagnosed causes', () => {
     expect([[0], [0, 1]].map((failing) => writeGapOf(evidence(failing, {}).calls))).toEqual([1000, 21_000]);
     expect([499, 500, 2000, 2001].map((ms) => isNear(ms, 1000))).toEqual([false, true, true, false]);
     const causes = [{ cause: 'paused', nodeIds: ['a'] } as CauseFinding];
@@ -64,7 +64,7 @@ describe("the incident benchmark's judge", () => {
     expect([has('paused', 'a'), has('paused', 'b'), has('killed', 'a')]).toEqual([true, false, false]);
   });
 
-  it('uses the recorded incidents in place of the status if no console was open', () => {
+  it('scores the recorded incidents in place of the live status if no console was open', () => {
     const incidents = [{ kind: 'writesStopped', beganAtUnixMs: 2000, endedAtUnixMs: 15_000 } as Incident];
     expect(contradictionsOf(evidence([0, 1], {})).greenMs).toBe(19_000);
     expect(contradictionsOf(evidence([0, 1], { incidents }))).toMatchObject({ greenMs: 14_000, redMs: 7000 });
@@ -90,7 +90,7 @@ describe("the incident benchmark's judge", () => {
   });
 });
 
-describe("the incident benchmark's scoring", () => {
+describe("the scoring of Synod's diagnosis in the fault injection benchmark", () => {
   it('requires a red status in a full outage, and a warning if only one endpoint fails', () => {
     const rightLevels = (failing: number[]) =>
       (['ok', 'warn', 'bad', 'unknown'] as const).filter((level) => {
@@ -112,7 +112,7 @@ describe("the incident benchmark's scoring", () => {
     expect([right([0, 1]), right([0])]).toEqual([[['firing', 'resolved']], [[]]]);
   });
 
-  it('scores a cause as right, missing or wrong, even if a wrong cause names the right node', () => {
+  it('rates a diagnosed cause as right, missing or wrong, and a wrong cause as wrong even if it names the right node', () => {
     const score = (...names: string[]) => {
       const causes = names.map((cause) => ({ cause, nodeIds: ['a'], explains: true }) as CauseFinding);
       const truths = [{ cause: 'paused', nodeId: 'a' }];
@@ -122,7 +122,7 @@ describe("the incident benchmark's scoring", () => {
   });
 });
 
-it('the scoring accepts one alert per isolated node only if the alerts share a fingerprint', () => {
+it('the incident benchmark accepts one alert per isolated node only if the alerts share a deduplication fingerprint', () => {
   const isRight = (second: string, senders: number) =>
     isAlertRight(
       evidence([0, 1], {}).calls,

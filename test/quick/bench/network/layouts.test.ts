@@ -10,16 +10,16 @@ const allButOne = [
   { from: 1, to: 2, ms: 20.1 },
 ];
 
-it('the network layout check accepts delays that are slightly longer than configured', () => {
+it("the benchmark's check of its emulated network accepts delays that are slightly longer than configured", () => {
   expect(wrongDelays(layout, [...allButOne, { from: 2, to: 1, ms: 20.3 }])).toEqual([]);
 });
 
-it.for([0.1, 19.9, 21])('the network layout check rejects a 20 ms link that takes %d ms in one direction', (ms) => {
+it.for([0.1, 19.9, 21])("the benchmark's network check rejects a 20 ms link taking %d ms in one direction", (ms) => {
   expect(wrongDelays(layout, [...allButOne, { from: 2, to: 1, ms }])).toEqual([
     `host 3 to host 2: ${ms.toFixed(2)} ms instead of 20`,
   ]);
 });
 
-it('the network layout check rejects a link with an unmeasured direction', () => {
+it("the benchmark's check of its emulated network rejects a link with an unmeasured direction", () => {
   expect(wrongDelays(layout, allButOne)).toEqual(['host 3 to host 2: unknown ms instead of 20']);
 });

@@ -29,13 +29,13 @@ const STOPPING = rowsOf([
   'hostReboot',
 ]);
 
-test('the table of simulated changes covers every kind of change in the contract', () => {
+test('the table of simulated administrative operations covers every kind of operation in the API', () => {
   const kinds = changeRequestSchema.options.map(({ shape }) => shape.kind.value);
   expect(Object.keys(CHANGES).sort()).toEqual(kinds.sort());
   expect(Object.values(CHANGES).filter((entry) => Object.keys(entry).length === 0)).toEqual([]);
 });
 
-test('the simulator runs every kind of change except faults, client limits, clusterKeep and hostFix', () => {
+test('the simulator runs every kind of administrative operation except fault injection, client rate limits, clusterKeep and hostFix', () => {
   const notRun = Object.entries(CHANGES).flatMap(([kind, entry]) => (typeof entry === 'string' ? kind : []));
   const others = ['heal', 'healAll', 'clientLimit', 'clientUnlimit', 'clusterKeep', 'hostFix'];
   expect(notRun.sort()).toEqual([...faultKinds, ...others].sort());
@@ -72,7 +72,7 @@ describe.for([
     });
 });
 
-describe("with the runner's risk check disabled, the simulation detects that", () => {
+describe('with the refusal of risky operations disabled, the simulation detects that', () => {
   test.for([
     ['a rolling restart', 'two voters', 'stops writes'],
     ["a move of the leader's data", 'a stopped voter', 'stops writes'],

@@ -15,13 +15,13 @@ beforeAll(async () => {
 }, WITHIN_MS);
 afterAll(() => seeds.close());
 
-test('the fleet simulator finds no invariant violation in 12 sample seeds', () => {
+test('the simulation of the management tool with its hosts and nodes finds no invariant violation in 12 sample seeds', () => {
   const stories = outcomes.filter(({ violation }) => violation !== null).map(({ seed, lines }) => ({ seed, lines }));
   expect(stories).toEqual([]);
   expect(outcomes).toHaveLength(SAMPLE.count);
 });
 
-test('the sample seeds cover killed commands, incidents and the checks of writes', () => {
+test('the sample seeds of the whole-system simulation exercise killed CLI commands, incidents and the checks of client writes', () => {
   const seen = outcomes.flatMap((outcome) => Object.keys(outcome.seen));
   expect(seen).toEqual(
     expect.arrayContaining([
@@ -35,6 +35,6 @@ test('the sample seeds cover killed commands, incidents and the checks of writes
   );
 });
 
-test('a seed gives the same trace in a fresh thread and after other seeds', { timeout: WITHIN_MS }, async () => {
+test('a simulation seed gives the same trace in a fresh thread and after others', { timeout: WITHIN_MS }, async () => {
   expect(await seeds.run({ ...SAMPLE, count: 1 })).toEqual(outcomes.slice(0, 1));
 });

@@ -59,7 +59,7 @@ const TRAPS: readonly Trap[] = [
   { trap: 'a recovered stop entry hides later slots', races: ['answers reads after it took over a stop entry'] },
 ];
 
-describe('a planted bug (negative control) covers each pitfall of read polls and invitations', () => {
+describe('a deliberately planted bug shows that the tests catch each pitfall of followers serving reads and writes in one round trip', () => {
   it.for(TRAPS)('pitfall: $trap', ({ model = [], races = [], seeds = [] }) => {
     expect(Object.keys(LEARNERS_MODEL.controls)).toEqual(expect.arrayContaining([...model]));
     expect(Object.keys(RACES)).toEqual(expect.arrayContaining([...races]));

@@ -10,7 +10,7 @@ const FIRST_SEEDS: Partial<Record<string, number>> = {
   'only stops a former member of an earlier release': 30,
 };
 
-describe('a simulated recovery', () => {
+describe('a simulated disaster recovery', () => {
   it(`violates no invariant in ${SEEDS} seeds, including some in which former members still serve`, async () => {
     const outcomes = await outcomesOf(simulateRecovery, { firstSeed: 1, seeds: SEEDS });
     expect(outcomes.filter(({ violation }) => violation !== null)).toEqual([]);

@@ -79,7 +79,7 @@ it.for(Array.from({ length: SEEDS }, (_, at) => at + 1))(
   },
 );
 
-it('pruning keeps every restore point after ten restores within an hour', async () => {
+it('pruning backups keeps every point in time restorable after ten restores within an hour', async () => {
   const site = openSite(DEFAULT_BACKUP_RETENTION);
   let cluster = new Generation(site);
   await cluster.backUp();
@@ -98,7 +98,7 @@ it('pruning keeps every restore point after ten restores within an hour', async 
   expect(backups.length).toBeLessThanOrEqual(23);
 });
 
-it("pruning keeps a recovered generation's base backup while the lost majority still sends backups", async () => {
+it('pruning backups keeps the first backup after a disaster recovery while the cut-off old majority still uploads its own', async () => {
   const site = openSite({ hours: 3, days: 0, weeks: 0 });
   const lost = new Generation(site);
   await lost.backUp();
@@ -114,7 +114,7 @@ it("pruning keeps a recovered generation's base backup while the lost majority s
   }
 });
 
-it.for([true, false])('frequent backups are thinned out to the policy (log archiving: %s)', async (isArchiving) => {
+it.for([true, false])('frequent backups are thinned to the retention policy (log archive: %s)', async (isArchiving) => {
   const site = openSite({ hours: 4, days: 1, weeks: 0 });
   const cluster = new Generation(site);
   for (let count = 0; count < 200; count++) {
@@ -126,7 +126,7 @@ it.for([true, false])('frequent backups are thinned out to the policy (log archi
   }
 });
 
-it('pruning lists the segments of an old, needed backup only daily or when the policy changes', async () => {
+it('pruning backups lists the archived log segments of an old, still needed backup only daily or when the retention policy changes', async () => {
   const site = openSite(DEFAULT_BACKUP_RETENTION);
   const cluster = new Generation(site);
   await cluster.backUp();

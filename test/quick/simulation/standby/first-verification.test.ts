@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { StandbyWorld } from '../../../simulation/standby/world.ts';
 
-test('a new standby is not called verified before it has copied the token signers of its source', async () => {
+test('a new standby cluster is not reported as verified before it has copied the keys with which its primary signs auth tokens', async () => {
   let isRefused = true;
   const world = new StandbyWorld(1, {
     source: (source) => ({ synodFacts: () => (isRefused ? Promise.reject(new Error('busy')) : source.synodFacts()) }),

@@ -25,8 +25,8 @@ async function promoted(written = ['a', 'b', 'c']) {
   return { world, etcd: world.etcd, pass, write, loseNotes, found: () => world.notes.current()?.found };
 }
 
-describe('a promoted standby that watches its former etcd source', () => {
-  it('freezes the etcd again before any write if it ignores its alarms, and keeps other alarms', async () => {
+describe('a promoted standby that keeps its former primary, an etcd cluster, read-only', () => {
+  it('makes the etcd read-only again before any write if it has begun to ignore its NOSPACE alarms, and keeps other alarms', async () => {
     const { etcd, pass, found } = await promoted();
     etcd.setAlarm(99n, true);
     etcd.fillUpAndFreeSpace();
@@ -34,7 +34,7 @@ describe('a promoted standby that watches its former etcd source', () => {
     expect([etcd.acceptsWrites, etcd.alarms.has(99n), found()?.lackedWrites]).toEqual([false, true, 0]);
   });
 
-  it('does not freeze a wiped etcd, even after it has passed the old revision', async () => {
+  it('leaves a wiped etcd writable, even after it has passed the old revision', async () => {
     const { etcd, pass, write, found } = await promoted();
     etcd.wipe();
     await pass(2000);
@@ -44,7 +44,7 @@ describe('a promoted standby that watches its former etcd source', () => {
     expect(found()).toMatchObject({ isWiped: true, lackedWrites: 0 });
   });
 
-  it('does not freeze a wiped etcd that has compacted before the standby first sees it', async () => {
+  it('leaves a wiped etcd writable that has compacted before the standby first sees it', async () => {
     const { etcd, pass, write, found } = await promoted();
     etcd.wipe();
     write('x', 'y');
@@ -53,7 +53,7 @@ describe('a promoted standby that watches its former etcd source', () => {
     expect([etcd.acceptsWrites, found()?.isWiped]).toEqual([true, true]);
   });
 
-  it('freezes an etcd that first returns empty, once it is restored from an older backup', async () => {
+  it('makes an etcd that first returns empty read-only once it is restored from an older backup', async () => {
     const { etcd, pass, found } = await promoted();
     const backup = etcd.history.slice(2, 4);
     etcd.wipe();
@@ -65,7 +65,7 @@ describe('a promoted standby that watches its former etcd source', () => {
   });
 
   it.for([false, true])(
-    'freezes a restored etcd even if the standby has deleted all of its keys (compacted: %s)',
+    'makes a restored etcd read-only even if the standby has deleted all of its keys (compacted: %s)',
     async (isCompacted) => {
       const { world, etcd, pass, found } = await promoted();
       world.decide({ kind: 'deleteRange', request: { key: Buffer.of(0), rangeEnd: Buffer.of(0), prevKv: false } });
@@ -83,7 +83,7 @@ describe('a promoted standby that watches its former etcd source', () => {
     },
   );
 
-  it("freezes an etcd restored from a compacted backup that predates all of the standby's keys", async () => {
+  it("makes an etcd read-only that was restored from a compacted backup older than all of the standby's keys", async () => {
     const { world, etcd, pass, found } = await promoted(['a', 'a', 'b', 'c', 'kept']);
     world.decide({
       kind: 'deleteRange',
@@ -100,7 +100,7 @@ describe('a promoted standby that watches its former etcd source', () => {
     expect([etcd.acceptsWrites, found()?.isWiped]).toEqual([false, false]);
   });
 
-  it('counts missing writes from the current revision if its record of a lossless promotion is lost', async () => {
+  it("counts the etcd's uncopied writes from its current revision if the record that the promotion lost nothing is gone", async () => {
     const { etcd, pass, write, found, loseNotes } = await promoted();
     loseNotes();
     await pass(2000);
@@ -110,7 +110,7 @@ describe('a promoted standby that watches its former etcd source', () => {
     expect(found()).toMatchObject({ copiedUpTo: 4, lackedWrites: 1, mayLackMore: false });
   });
 
-  it('still reports that writes may be missing after all nodes have lost their count', async () => {
+  it("still reports that it may lack some of the etcd's writes after all nodes have lost their count of them", async () => {
     const { etcd, pass, write, found, loseNotes } = await promoted();
     etcd.disarm();
     write('late');

@@ -4,7 +4,7 @@ import { StandbyWorld } from '../../../simulation/standby/world.ts';
 
 const TOO_LARGE = 3;
 
-test('a standby copies a revision that is so large that its source cancels every watch', async () => {
+test('a standby cluster copies a revision that is so large that its primary cancels every watch', async () => {
   const world = new StandbyWorld(1, {
     source: (source) => ({
       async *watch(from) {

@@ -3,7 +3,7 @@ import type { PromotionResult } from '../../../../cluster-node/shared/contract/s
 import { StandbyWorld } from '../../../simulation/standby/world.ts';
 
 test.for([null, 1000])(
-  'a promotion fails if an oversized value is written just before the freeze (bump: %s)',
+  "a standby's promotion fails if its primary's last write is too large for it (revision bump: %s)",
   async (bumpIfLossy) => {
     const world = new StandbyWorld(1, {});
     const { etcd } = world;

@@ -22,12 +22,12 @@ it('a simulated standby follows and is promoted safely despite faults', { timeou
   );
 });
 
-it.each(Object.entries(STANDBY_CONTROLS))('catches a standby that %s', { timeout: 120_000 }, async (_, control) => {
+it.each(Object.entries(STANDBY_CONTROLS))('finds a buggy standby that %s', { timeout: 120_000 }, async (_, control) => {
   const outcomes = await outcomesOf((seed) => simulateStandby(seed, control), { firstSeed: 1, seeds: 300 });
   expect(outcomes.at(-1)?.violation?.invariant).toBe(control.invariant);
 });
 
-describe('a standby that has verified its keys', () => {
+describe("a standby cluster that has verified its copy of the primary's keys", () => {
   async function following() {
     const world = new StandbyWorld(1, {});
     const pass = (ms: number) => world.runUntil(world.time.nowMs + ms, () => undefined);
@@ -38,7 +38,7 @@ describe('a standby that has verified its keys', () => {
     return { world, pass };
   }
 
-  it.for([null, 1000])('claims no complete promotion after its source was restored (bump: %s)', async (bumpIfLossy) => {
+  it.for([null, 1000])('claims no lossless promotion if the primary was restored (bump: %s)', async (bumpIfLossy) => {
     const { world, pass } = await following();
     world.etcd.isUp = false;
     await pass(4000);
@@ -53,7 +53,7 @@ describe('a standby that has verified its keys', () => {
     expect(world.etcd.acceptsWrites).toBe(bumpIfLossy === null);
   });
 
-  it('stops when another standby replaces the source', async () => {
+  it('stops replicating when another standby is promoted in place of the primary', async () => {
     const { world, pass } = await following();
     world.etcd.setAlarm(freezeMemberId({ standby: 8, attempt: AFTER_PROMOTION }), true);
     await pass(8000);

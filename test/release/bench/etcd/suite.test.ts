@@ -17,6 +17,6 @@ it('the etcd benchmark compares real nodes with etcd, and saves results', { time
   expect((await bench('--show', file)).stdout).toBe(stdout);
 });
 
-it('the etcd benchmark lists the valid rows when --only names an unknown one', async () => {
+it('the etcd benchmark lists the valid workloads when --only names an unknown one', async () => {
   await expect(bench('--only', 'everything')).rejects.toThrow('--only everything: the rows are idle');
 });

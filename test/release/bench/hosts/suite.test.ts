@@ -28,7 +28,7 @@ it.skipIf(obstacle !== null)(
   },
 );
 
-it('the hosts benchmark refuses invalid options with the valid values', async () => {
+it('the benchmark on real hosts refuses an invalid option and lists the valid values', async () => {
   const run = (args: readonly string[]) => promisify(execFile)(process.execPath, [main, 'hosts', ...args]);
   await Promise.all([
     expect(run(['--hosts', 'many'])).rejects.toThrow('--hosts is a whole number from 1 to 31, not many'),

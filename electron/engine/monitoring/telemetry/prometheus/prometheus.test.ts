@@ -40,7 +40,7 @@ describe('generated PromQL expressions', () => {
   });
 });
 
-describe('history from Prometheus', () => {
+describe('metric history that is read from Prometheus', () => {
   const question = {
     fromUnixMs: 1_000_000,
     toUnixMs: 1_600_000,

@@ -59,7 +59,7 @@ describe('the in-memory metric ring buffer', () => {
     expect(rings.firstUnixMs).toBe(T - 60_000);
   });
 
-  it('survives a sleep that is longer than its capacity', () => {
+  it("keeps working after the computer has slept for longer than the buffer's time span", () => {
     const rings = new MetricRings(3);
     rings.append(frame(T, 1));
     rings.append(frame(T + 3_600_000, 2));
@@ -87,13 +87,13 @@ describe('the in-memory metric ring buffer', () => {
     });
   });
 
-  it('refuses an unknown metric or subject', () => {
+  it('refuses an unknown metric name, or a metric for something that is no cluster, node or host', () => {
     expect(() => frame(T, 1).put(host, { weight: 3 })).toThrow('no metric "weight"');
     expect(() => frame(T, 1).put('moon', {})).toThrow('no series of "moon"');
   });
 });
 
-describe('downsampling', () => {
+describe('downsampling metrics for a chart', () => {
   const length = 3600;
   const columns = (values: (at: number) => number | null): RawSeriesColumns => ({
     atUnixMs: Float64Array.from({ length }, (_, at) => T + at * 1000),
@@ -111,7 +111,7 @@ describe('downsampling', () => {
     expect(few.atUnixMs).toEqual(few.atUnixMs.toSorted((a, b) => a - b));
   });
 
-  it('averages the known values on request, but never IDs', () => {
+  it("averages the known values on request, but never averages IDs such as the leader's", () => {
     const values = Float64Array.of(1, 2, 6, Number.NaN, 4, 5);
     const series = new Map([
       ['n-00000001/fsyncP99Ms', values],
@@ -124,7 +124,7 @@ describe('downsampling', () => {
     ]);
   });
 
-  it.each(['leader', 'clientService'])('keeps one second without %s, also beside a gap', (metric) => {
+  it.each(['leader', 'clientService'])('keeps a one-second outage in the metric %s', (metric) => {
     const { atUnixMs } = columns(() => 0);
     const values = atUnixMs.map((_, at) => (at === 1201 ? 0 : at > 1203 ? Number.NaN : 2));
     const key = `c-00000001/${metric}`;
@@ -141,7 +141,7 @@ describe('downsampling', () => {
     expect(series['a']).toEqual(series['a']?.toSorted((x, y) => (x ?? 0) - (y ?? 0)));
   });
 
-  it('never bridges a gap of a bucket, nor hides what was known beside it', () => {
+  it('never draws over a gap as long as a time bucket, nor hides the known values beside it', () => {
     const few = downsample(
       columns((at) => (at >= 1200 && at < 1212 ? null : at === 1212 ? 77 : 1)),
       600,
@@ -160,7 +160,7 @@ describe('downsampling', () => {
     expect(few.series['a']?.slice(at(2400), at(2400) + 2)).toEqual([3, null]);
   });
 
-  it('leaves short columns as they are', () => {
+  it('leaves a series unchanged if it already has few enough points', () => {
     const short = { atUnixMs: Float64Array.of(1, 2), series: new Map([['a', Float64Array.of(1, Number.NaN)]]) };
     expect(downsample(short, 600)).toEqual({ atUnixMs: [1, 2], series: { a: [1, null] } });
   });

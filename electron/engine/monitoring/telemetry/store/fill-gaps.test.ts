@@ -21,7 +21,7 @@ function second(at: number, load1: number | null) {
 const seen = [second(NOW, 1), second(NOW + 1, null), second(NOW + 3, 1)];
 const recorded = [-7200, 0, 1, 2, 3].map((offset) => second(NOW + offset, 9));
 
-test('the history file accepts past seconds only where it has no value, in every tier', () => {
+test('backfilling the metric history file writes past seconds only where it has no value, at every resolution', () => {
   const folder = mkdtempSync(join(tmpdir(), 'gaps-'));
   const file = new HistoryFile({ path: join(folder, 'history.db'), nowUnixMs: NOW * 1000 });
   onTestFinished(() => {
@@ -37,7 +37,7 @@ test('the history file accepts past seconds only where it has no value, in every
   }
 });
 
-test('the in-memory history accepts past seconds only where it has no value', () => {
+test('backfilling the in-memory metric history writes past seconds only where it has no value', () => {
   const rings = new MetricRings(3600);
   for (const { frame } of seen) rings.append(frame);
   expect(recorded.map(({ frame }) => rings.fill(frame))).toEqual([false, false, true, true, false]);

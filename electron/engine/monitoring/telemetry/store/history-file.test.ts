@@ -54,8 +54,8 @@ const reopen = () => {
   file = new HistoryFile({ path, nowUnixMs: T });
 };
 
-describe('the history file', () => {
-  it('rolls seconds up to minimum, maximum and mean, or the last value of an ID, also in the open period', () => {
+describe('the metric history file', () => {
+  it('rolls seconds up to minimum, maximum and mean, or the last value of an ID, also for the period that has not ended', () => {
     for (let second = 0; second < 25; second++) put(second, { fsyncP99Ms: second, believedLeader: second < 7 ? 1 : 2 });
     expect(steps(tens, 'fsyncP99Ms', 29)).toEqual([0, 9, 10, 19, 20, 24]);
     expect(steps(tens, 'fsyncP99Ms', 19, true)).toEqual([4.5, 4.5, 14.5, 14.5]);
@@ -63,13 +63,13 @@ describe('the history file', () => {
     expect(steps(minutes, 'fsyncP99Ms', 0)).toEqual([0, 24]);
   });
 
-  it('keeps one second without a leader in every tier, also in means', () => {
+  it('still shows a single second without a leader at every resolution, also in means', () => {
     for (let second = 0; second < 65; second++) put(second, { believedLeader: second === 3 ? 0 : 2 });
     for (const tier of [tens, minutes, historyTierForAge(Infinity)])
       for (const mean of [false, true]) expect(steps(tier, 'believedLeader', 0, mean)).toEqual([0, 2]);
   });
 
-  it.each([20, 70])('adds an outage that is read at second %i to a minute that was partly observed', (readAt) => {
+  it.each([20, 70])('backfills an outage that it learns of at second %i into a partly observed minute', (readAt) => {
     const key = 'c-aaaaaaaa';
     const second = (at: number, leader: number) => {
       const frame = new MetricFrame(T + at * 1000);
@@ -97,7 +97,7 @@ describe('the history file', () => {
     expect(seconds(0, 2)).toEqual([1, Number.NaN, Number.NaN]);
   });
 
-  it('resumes after a reopen, and rolls up the open period from the stored seconds', () => {
+  it('resumes after it is reopened, and rolls up the unfinished period from the stored seconds', () => {
     for (let second = 0; second < 15; second++) put(second, { fsyncP99Ms: second });
     reopen();
     expect(file.subjects).toEqual(new Map([[node, 1]]));
@@ -106,7 +106,7 @@ describe('the history file', () => {
     expect(steps(minutes, 'fsyncP99Ms', 59)).toEqual([0, 59]);
   });
 
-  it('drops what is older than its tier keeps', () => {
+  it('drops values that are older than the retention of their resolution', () => {
     put(0, { fsyncP99Ms: 1 });
     put(10, { fsyncP99Ms: 1 });
     const later = tens.keptSeconds + 70;
@@ -118,7 +118,7 @@ describe('the history file', () => {
     expect(file.reader.oldestUnixMs()).toBe(T);
   });
 
-  it('sets a damaged file aside and says so', () => {
+  it('is renamed and replaced by a new one if it is damaged, and this is reported', () => {
     put(0, { fsyncP99Ms: 1 });
     file.close();
     writeFileSync(path, 'no database at all, '.repeat(1000));
@@ -129,7 +129,7 @@ describe('the history file', () => {
     expect(readdirSync(folder).some((name) => name.startsWith('history.db.aside-'))).toBe(true);
   });
 
-  it('is not set aside if its migration is blocked by a lock', () => {
+  it('is not treated as damaged if a database lock blocks its migration', () => {
     put(0, { fsyncP99Ms: 1 });
     file.close();
     const other = new DatabaseSync(path);
@@ -140,7 +140,7 @@ describe('the history file', () => {
     expect(seconds(0, 0)).toEqual([1]);
   });
 
-  it('is set aside unharmed if a later version wrote it', () => {
+  it('is renamed, with its content intact, if a later version wrote it', () => {
     put(0, { fsyncP99Ms: 1 });
     file.close();
     const later = new DatabaseSync(path);
@@ -153,7 +153,7 @@ describe('the history file', () => {
     aside.close();
   });
 
-  it('reads rows of an earlier version, which lack the newest figures', () => {
+  it('reads rows of an earlier version, which lack the newest metrics', () => {
     put(0, { fsyncP99Ms: 1 });
     file.close();
     const earlier = new DatabaseSync(path);
@@ -177,7 +177,7 @@ describe('the history file', () => {
   });
 });
 
-describe('the history tier', () => {
+describe('the resolution of the metric history', () => {
   it.each([
     [60, 'seconds'],
     [3601, 'seconds'],

@@ -42,7 +42,7 @@ function first({ key = `${NODE}/watchers`, tier = HOURS_TIER, mean = false } = {
   return [...(file.reader.steps([key], { from: START, to: START, tier, mean, open }).get(key) ?? [])];
 }
 
-it('an hour of history keeps its peak and its outage after its minutes are dropped', () => {
+it('an hourly rollup of metrics keeps its peak and its outage after the per-minute values are dropped', () => {
   for (const one of [second(0, 2), second(60, 9, 0), second(3599, 4)]) file.append(one);
   const hour = () => [first(), first({ mean: true }), first({ key: `${CLUSTER}/clientService` })].flat();
   expect(hour()).toEqual([2, 9, 5, 5, 0, 2]);
@@ -54,7 +54,7 @@ it('an hour of history keeps its peak and its outage after its minutes are dropp
   expect(first()).toEqual(UNKNOWN);
 });
 
-it('an old hour of history is completed from a flight record, without writing a finer tier', () => {
+it("an old hour of metric history is backfilled from a node's own recording, without writing finer resolutions", () => {
   for (const one of [second(0, 2), second(90 * DAY, 1)]) file.append(one);
   file.addPast({ seconds: [second(0, 3), second(1800, 7)], news });
   expect([first(), first({ tier: MINUTES_TIER }), first({ tier: TEN_SECONDS_TIER })]).toEqual([
@@ -64,7 +64,7 @@ it('an old hour of history is completed from a flight record, without writing a 
   ]);
 });
 
-it('the minutes in a history file of 0.4.0, whose rows are shorter, are rolled up into hours', () => {
+it('the per-minute values in a metric history file of release 0.4.0, whose rows are shorter, are rolled up into hours', () => {
   for (const one of [second(0, 2), second(1, 9), second(DAY, 1)]) file.append(one);
   file.close();
   const released = new DatabaseSync(path());

@@ -17,7 +17,7 @@ const kept = (signature: Signature, entry: object, receivedAtUnixMs: number | nu
 const many = (signature: Signature, fromUnixMs: number) =>
   Array.from({ length: 2000 }, (_, at) => kept(signature, { startedAtUnixMs: fromUnixMs + at }));
 
-it("the audit log on the hosts keeps the newest entries that fit, and a member's stop however old it is", () => {
+it('trimming the audit log on the hosts keeps the newest entries that fit, and the entry that stopped a current member however old it is', () => {
   const stop = (nodeId: string) =>
     kept('signed', { startedAtUnixMs: 0, operation: { nodes: [{ nodeId, isStopped: true, atUnixMs: 0 }] } });
   const [ofMember, newer] = [stop('member'), many('signed', 1)];
@@ -40,15 +40,18 @@ it.each<[Signature, number, Signature, boolean]>([
   ['signed', 1, 'unsigned', true],
   ['unsigned', 3, 'unsigned', true],
   ['unsigned', 2, 'unsigned', false],
-])("an audit entry's %s version %i replaces the %s version 2: %s", (found, version, known, replaces) => {
-  expect(supersedesAuditEntry(kept(found, { version }), kept(known, { version: 2 }))).toBe(replaces);
-});
+])(
+  "when audit logs merge, an entry's %s version %i replaces its known %s version 2: %s",
+  (found, version, known, replaces) => {
+    expect(supersedesAuditEntry(kept(found, { version }), kept(known, { version: 2 }))).toBe(replaces);
+  },
+);
 
-it("an unsigned audit entry never replaces this console's own entry", () => {
+it('when audit logs merge, an unsigned entry never replaces the entry that this console wrote itself', () => {
   expect(supersedesAuditEntry(kept('unsigned', { version: 3 }), kept('unsigned', { version: 2 }, null))).toBe(false);
 });
 
-it('an audit log has no gap if a new CA has signed its known entries again', () => {
+it('the audit log does not report missing entries if the known ones were merely signed again under a new CA', () => {
   const [old, next] = ['o-old00001', 'o-next0001'].map((operationId, at) =>
     kept('unverified', { operationId, startedAtUnixMs: at }),
   );
@@ -56,7 +59,7 @@ it('an audit log has no gap if a new CA has signed its known entries again', () 
   expect(entryAfterGap(['another line'], { known: [old!], found: [next!.entry] })).toBe('o-next0001');
 });
 
-it('an audit entry cannot extend its operation into the future by claiming a later end', () => {
+it('an audit entry that claims an end in the future cannot make its operation count as running for longer', () => {
   const operation = { nodes: [], activeUntilUnixMs: 1e13 };
   const log = [null, 1e13].map((endedAtUnixMs) =>
     kept('unsigned', { startedAtUnixMs: 0, endedAtUnixMs, operation }, 50),

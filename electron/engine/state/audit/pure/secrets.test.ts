@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { withoutSecrets } from './secrets.ts';
 
-it.each(['expired token: INC-4711', 'leaked secret: see CHG-12345, rotated'])('redaction keeps "%s"', (text) =>
+it.each(['expired token: INC-4711', 'leaked secret: see CHG-12345, rotated'])('secret redaction keeps "%s"', (text) =>
   expect(withoutSecrets(text)).toBe(text),
 );
 

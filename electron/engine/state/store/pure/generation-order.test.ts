@@ -25,7 +25,7 @@ function judge(one: ClusterHistory, other: ClusterHistory, samples: Samples = []
   return compareRecords(low, high, evidence) > 0 ? 'first' : 'second';
 }
 
-describe('comparing two cluster records', () => {
+describe("choosing between two consoles' descriptions of a cluster that was restored or recovered", () => {
   it.for<[string[], string[], string]>([
     [[], [], 'second'],
     [['2a'], ['2b'], 'second'],
@@ -36,25 +36,25 @@ describe('comparing two cluster records', () => {
     [['2!', '3a!'], ['2a!'], 'first'],
     [['2a!'], ['2b!'], 'rivals'],
     [['2a!'], ['2b', '3b!'], 'rivals'],
-  ])('with the generations %j and, at a higher sequence number, %j gives: %s', ([one, other, result]) => {
+  ])('picks, of the restore histories %j and %j (saved later), the winner: %s', ([one, other, result]) => {
     expect(judge(history(...one), history(...other))).toBe(result);
   });
 
-  it('counts a commit that only a node has reported', () => {
+  it('counts a restore as having taken effect even if only a node reports that it has served', () => {
     const reported = (of: string) => [{ generation: 2, generationStartedAtUnixMs: of.charCodeAt(0), hasServed: true }];
     expect(judge(history('2a'), history('2b', '3b'), reported('a'))).toBe('first');
     expect(judge(history('2a!'), history('2b'), reported('b'))).toBe('rivals');
     expect(judge(history('2a'), history('2b'), [{ generation: 2, hasServed: true }])).toBe('second');
   });
 
-  it('accepts that an abandoned attempt has committed only from a signed record, not from a node', () => {
+  it('believes that an abandoned restore has taken effect only if a signed description says so, not if a node does', () => {
     const name = { number: 2, startedAtUnixMs: 'a'.charCodeAt(0) };
     const later = { ...history(), abandoned: [name] };
     const reports = [{ generation: 2, generationStartedAtUnixMs: name.startedAtUnixMs, hasServed: true }];
     expect([judge(history('2a'), later, reports), judge(history('2a!'), later)]).toEqual(['second', 'first']);
   });
 
-  it('prefers the record that has given up the rival generation', () => {
+  it("prefers the description that has explicitly given up the other one's competing restore", () => {
     const givenUp = [{ number: 3, startedAtUnixMs: 'b'.charCodeAt(0) }];
     expect(judge({ ...history('2a!'), givenUp }, history('2b', '3b!'))).toBe('first');
   });

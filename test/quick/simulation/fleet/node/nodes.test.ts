@@ -115,7 +115,7 @@ test('three simulated nodes are reported healthy, and each has every acknowledge
   expect(SLOTS.flatMap((slot) => clients.missingAt(fleet.process(slot)))).toEqual([]);
 });
 
-test('a disk survey reports a damaged log record and the values after it, until peers repair it', async () => {
+test("scanning a stopped node's disk for disaster recovery reports a damaged log record and the values after it, until peers repair it", async () => {
   const { fleet, clients } = await threeNodes();
   clients.addWriter({ everyMs: 500 });
   await fleet.wait(5000);
@@ -159,7 +159,7 @@ test('simulated nodes produce the same history for the same seed, and a differen
   expect(await historyOf(8)).not.toBe(first);
 });
 
-test('a simulated leader hands over on request and when stopped, and a second stop halts writes', async () => {
+test('a simulated leader hands over leadership on request and when it is stopped, and stopping a second of three nodes halts writes', async () => {
   const { fleet, clients, leader, followers } = await threeNodes();
   const [target, third] = followers;
   expect(await fleet.call(leader, 'transferLeadership', { target, timeoutMs: 3000 })).toMatchObject({
@@ -175,7 +175,7 @@ test('a simulated leader hands over on request and when stopped, and a second st
   expect(clients.outages).toMatchObject([{ toMs: null }]);
 });
 
-test('simulated nodes grant the maintenance lock to one node at a time', async () => {
+test('simulated nodes grant the lock that permits a stop for maintenance to only one node at a time', async () => {
   const { fleet } = await threeNodes();
   const wish = {
     timeoutMs: MAINTENANCE_CALL_TIMEOUT_MS,
@@ -204,7 +204,7 @@ test('a power loss on all simulated nodes loses no acknowledged write and gives 
   expect(clients.doubleHold()).toBeNull();
 });
 
-test('a node that lost its data refuses to start, and peers reject it without its first-start record', async () => {
+test('a node that lost its data refuses to start, and its peers reject it if the marker of its first start is deleted too', async () => {
   const { fleet } = await threeNodes();
   await fleet.call(1, 'stop', {});
   fleet.machine(1).files.remove(placeOf(1).dataDir);
@@ -238,7 +238,7 @@ test('simulated nodes serve writes, reads and a backup, and reject a certificate
   await expect(time.finish(stranger.get('greeting'))).rejects.toMatchObject({ kind: 'notSent' });
 });
 
-test('a recovered node has the salvaged writes, gives them to a new member, and supersedes the former ones', async () => {
+test('after a disaster recovery, a node has the rescued writes, replicates them to a new member, and makes the former members stop', async () => {
   const started = await threeNodes();
   const { fleet, clients } = started;
   clients.addWriter({ everyMs: 500 });
@@ -259,7 +259,7 @@ test('a recovered node has the salvaged writes, gives them to a new member, and 
   await expect(fleet.call(2, 'start', {})).rejects.toMatchObject({ exitReason: 'superseded' });
 });
 
-test('a recovered generation that has not served accepts no writes once the former majority returns', async () => {
+test('a cluster rebuilt by a disaster recovery that has not yet served accepts no writes once the lost majority returns', async () => {
   const started = await threeNodes();
   const { fleet, clients } = started;
   await recoverOnFirst(started, { formerQuorum: 2 });
@@ -270,7 +270,7 @@ test('a recovered generation that has not served accepts no writes once the form
   expect(new Set(clients.acknowledged.map(({ generation }) => generation))).toEqual(new Set([1]));
 });
 
-test('simulated clients detect a lost write and a second lock holder when two generations serve', async () => {
+test('simulated clients detect a lost write and a second lock holder when the old and the recovered cluster both serve', async () => {
   const started = await threeNodes();
   const { fleet, clients } = started;
   await recoverOnFirst(started, {});

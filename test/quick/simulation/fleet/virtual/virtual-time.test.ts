@@ -43,13 +43,13 @@ test('in virtual time, generated IDs depend only on the seed', async () => {
   expect(await idOf(1)).not.toBe(await idOf(2));
 });
 
-test('a virtual process writes a file and reads it back within one virtual second', async () => {
+test('a simulated process writes a file and reads it back within one second of virtual time', async () => {
   const path = join(newFolder(), 'file');
   const work = () => writeFile(path, 'kept').then(() => text(createReadStream(path)));
   expect(await inVirtualTime(1, (time) => time.finish(new VirtualProcess().run(work), 1000))).toBe('kept');
 });
 
-test('a killed virtual process runs none of its remaining work', async () => {
+test('a simulated process that is killed runs none of its remaining work', async () => {
   const folder = newFolder();
   await inVirtualTime(1, async (time) => {
     const process = new VirtualProcess();
