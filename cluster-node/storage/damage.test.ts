@@ -19,7 +19,7 @@ afterEach(() => rmSync(root, { recursive: true, force: true }));
 const beginningOf = (path: string) => readFileSync(path).subarray(0, 1 << 20);
 const overwrite = (path: string, beginning: Buffer) => writeFileSync(path, beginning, { flag: 'r+' });
 
-test('the log cut at any byte of its last write keeps everything before it', async () => {
+test('a log file that is truncated at any byte of its last write still yields all earlier records', async () => {
   const { storage, write } = await openSmall(dataDir);
   await write(accepted(1, 1025, 'one'));
   await write({ kind: 'decided', upTo: 1 });
@@ -42,7 +42,7 @@ test('the log cut at any byte of its last write keeps everything before it', asy
   }
 });
 
-test('records after a torn tail are written over its remains', async () => {
+test('after a crash, new log records overwrite the remains of the torn last write', async () => {
   const first = await open(dataDir);
   await first.write(accepted(1, 1025, 'one'));
   await first.storage.close();
@@ -62,7 +62,7 @@ test('records after a torn tail are written over its remains', async () => {
   await third.storage.close();
 });
 
-test('damage anywhere in a synced record makes its slot faulty, with its ballot, until the slot is rewritten', async () => {
+test('damage anywhere in a synced log record marks its slot as corrupt, but keeps its ballot, until the slot is rewritten', async () => {
   const { storage, write } = await openSmall(dataDir);
   for (let slot = 1; slot <= 5; slot++) await write(accepted(slot, 1025, `value ${slot}`));
   await write({ kind: 'decided', upTo: 4 });
@@ -97,7 +97,7 @@ test('damage anywhere in a synced record makes its slot faulty, with its ballot,
   await repaired.storage.close();
 });
 
-test('lost writes, misdirected writes and missing segments are distinguished, and reported with their location', async () => {
+test('log recovery distinguishes lost writes, misdirected writes and missing segments, and reports their location', async () => {
   const { storage, write } = await open(dataDir);
   const text = 'x'.repeat(1_000_000);
   for (let slot = 1; slot <= 40; slot++) await write(accepted(slot, 1025, `${slot} ${text}`));
@@ -165,7 +165,7 @@ test('a node refuses to start if its newest segment was deleted', async () => {
   await expect(open(dataDir)).rejects.toThrow(/record \d+ was on disk once, but the log ends before record/);
 });
 
-test('reading an entry that was damaged at run time names its slot, and the other entries stay readable', async () => {
+test('reading a log entry that was damaged at run time fails with an error that names its slot, and the other entries stay readable', async () => {
   const { storage, write } = await open(dataDir);
   for (let slot = 1; slot <= 3; slot++) await write(accepted(slot, 1025, `value ${slot}`));
   await write({ kind: 'decided', upTo: 3 });
@@ -180,7 +180,7 @@ test('reading an entry that was damaged at run time names its slot, and the othe
   await storage.close();
 });
 
-test('a second disk failure soon after the first is reported as final', () => {
+test("a node's second disk failure soon after the first is classed as permanent, but one that comes hours later is not", () => {
   mkdirSync(dataDir);
   const startMs = 1_700_000_000_000;
   expect(recordDiskFailure(dataDir, startMs)).toBe(false);
@@ -219,7 +219,7 @@ test('random damage to a real log never silently changes or loses an acknowledge
   }
 });
 
-test('inspect lists records, changes nothing, and says why a node would refuse the directory', async () => {
+test('inspecting a data directory lists its log records, changes nothing, and says why a node would refuse to start from it', async () => {
   const { storage, write } = await open(dataDir);
   await write({ kind: 'promised', ballot: 2049 }, accepted(1, 2049, 'one'), { kind: 'decided', upTo: 1 });
   const whileOpen = await inspectDataFolder(dataDir, { from: 1, upTo: 4 });

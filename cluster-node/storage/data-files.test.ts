@@ -35,7 +35,7 @@ async function running() {
   return { ...opened, lost };
 }
 
-test('the loss of each small file is detected, and the file is rewritten', async () => {
+test('a running node detects the deletion of each metadata file of its data directory, and can write the file again', async () => {
   const { storage, lost } = await running();
   for (const file of ['superblock', 'synced', 'lock', '../data-born.json']) {
     rmSync(at(file));
@@ -51,7 +51,7 @@ test('the loss of each small file is detected, and the file is rewritten', async
   expect(storage.files.isSmall(at(logSegmentPath(1)))).toBe(false);
 });
 
-test('a modified file counts as lost, unless it is the sync mark or the segment in use', async () => {
+test('a data file with a new modification time counts as lost, except for the current log segment and the file that marks how far the log is synced', async () => {
   const { lost } = await running();
   utimesSync(at('superblock'), 1, 1);
   expect(await lost()).toEqual(['superblock']);
@@ -59,7 +59,7 @@ test('a modified file counts as lost, unless it is the sync mark or the segment 
   expect(await lost()).toEqual(['superblock', logSegmentPath(1)]);
 });
 
-test('a segment in use that is shortened or overwritten counts as lost', async () => {
+test('a running node reports its current log segment as lost if something else shortens or overwrites the file', async () => {
   const { storage, lost } = await running();
   // No later head may land in the overwritten file.
   await storage.close();
@@ -71,7 +71,7 @@ test('a segment in use that is shortened or overwritten counts as lost', async (
   expect(await lost()).toEqual([logSegmentPath(2)]);
 });
 
-test('a missing snapshot counts as lost, unless the node has dropped it during the check', async () => {
+test('a missing snapshot file is reported as lost, unless the node itself deleted it while its files were being checked', async () => {
   const { storage } = await openSmall(dataDir);
   const snapshot = { path: at('snapshot') };
   expect(await storage.files.lost(() => snapshot)).toEqual([{ ...snapshot, how: 'gone' }]);
@@ -81,7 +81,7 @@ test('a missing snapshot counts as lost, unless the node has dropped it during t
   await storage.close();
 });
 
-test('a directory that was moved is not created again, unlike one that was deleted', async () => {
+test('a running node recreates its data directory if that was deleted, but refuses to if it was moved away', async () => {
   const { storage, lost } = await running();
   const expectMoveRefused = async () => {
     renameSync(dataDir, `${dataDir}.moved`);
@@ -98,7 +98,7 @@ test('a directory that was moved is not created again, unlike one that was delet
   await expectMoveRefused();
 });
 
-test('a new log replaces a prepared segment without a false alarm, and the old log is then gone', async () => {
+test('starting a fresh log after a preallocated segment file was lost deletes the old log, and leaves no file reported as lost', async () => {
   const { storage, lost, write } = await running();
   await write(accepted(3, 10, 'x'.repeat(1500)));
   await storage.close();

@@ -21,7 +21,7 @@ function memory(text: string): Uint8Array {
   return bytes;
 }
 
-test('writes to two files reach the right offsets, with more buffers than the thread caches', async () => {
+test('the disk writer thread writes to the right offsets of two files, even with more buffers than it caches', async () => {
   const files = ['one', 'two'] as const;
   for (const file of files) writeFileSync(join(root, file), Buffer.alloc(400));
   const memories = Array.from({ length: 40 }, (_, index) => memory(`text ${String(index).padStart(4, '0')} `));
@@ -32,14 +32,14 @@ test('writes to two files reach the right offsets, with more buffers than the th
   for (const file of files) expect(readFileSync(join(root, file), 'utf8')).toBe(expected);
 });
 
-test('a write of part of a buffer writes only that part', async () => {
+test('the disk writer thread writes only the requested part of a buffer', async () => {
   const path = join(root, 'one');
   writeFileSync(path, Buffer.alloc(8));
   await thread.write({ file: 'one', offset: 2, bytes: memory('abcdefgh').subarray(0, 3) });
   expect(readFileSync(path).toString('latin1')).toBe('\0\0abc\0\0\0');
 });
 
-test('a write that is not awaited completes only after the caller asks for its result', async () => {
+test('the disk writer thread carries out a background write at once, but resolves its promise only after the caller asks for the result', async () => {
   const path = join(root, 'one');
   writeFileSync(path, '....');
   let hasEnded = false;
@@ -57,7 +57,7 @@ test('a write that is not awaited completes only after the caller asks for its r
   expect(readFileSync(path, 'utf8')).toBe('.xy.');
 });
 
-test('a system error is returned to the caller, and does not affect the next write', async () => {
+test('the disk writer thread returns a system error to the caller, and its next write is not affected', async () => {
   const missing = { file: 'gone', offset: 0, bytes: memory('x') };
   await expect(thread.write(missing)).rejects.toMatchObject({ code: 'ENOENT' });
   writeFileSync(join(root, 'gone'), '..');
@@ -67,7 +67,7 @@ test('a system error is returned to the caller, and does not affect the next wri
   await expect(thread.write(full)).rejects.toMatchObject({ code: 'ENOSPC' });
 });
 
-test('a second write during the first violates an invariant, and does not disturb the first', async () => {
+test('giving the disk writer thread a second write during the first violates an invariant, and does not disturb the first', async () => {
   writeFileSync(join(root, 'one'), '..');
   const first = thread.write({ file: 'one', offset: 0, bytes: memory('x') });
   await expect(thread.write({ file: 'one', offset: 1, bytes: memory('y') })).rejects.toMatchObject({
@@ -77,7 +77,7 @@ test('a second write during the first violates an invariant, and does not distur
   expect(readFileSync(join(root, 'one'), 'utf8')).toBe('x.');
 });
 
-test('a write is pending until the thread answers, and fails if the thread dies', async () => {
+test('a write is pending until the disk writer thread answers, and fails if that thread dies', async () => {
   const spy = vi.spyOn(Worker.prototype, 'postMessage');
   onTestFinished(() => spy.mockRestore());
   writeFileSync(join(root, 'one'), '.');

@@ -28,7 +28,7 @@ const changes: [string, Partial<WatchedFile>, string, () => void][] = [
 ];
 for (const first of ['accept', 'lost'] as const)
   test.for(changes)(
-    `a file that is %s after "${first}" (%o) is reported as %s on every check`,
+    `a monitored data file that is %s after the monitor's "${first}" call (%o) is reported as %s on every check`,
     async ([, file, how, change]) => {
       await watch[first]([{ path, ...file }]);
       change();
@@ -36,20 +36,20 @@ for (const first of ['accept', 'lost'] as const)
     },
   );
 
-test('a file that is seen for the first time must exist and have its size', async () => {
+test('the data file monitor reports a file that it checks for the first time if the file is missing or has the wrong size', async () => {
   expect([await lossOf({ sizeBytes: 4 }), await lossOf({ sizeBytes: 3 })]).toEqual(['changed', 'intact']);
   replace();
   watch.forget();
   expect([await lossOf(), await lossOf({ path: join(path, 'below') })]).toEqual(['intact', 'gone']);
 });
 
-test('a file that was already missing at the start is not reported', async () => {
+test('the data file monitor does not report a file that was already missing when monitoring began', async () => {
   rmSync(path);
   await watch.accept([{ path }]);
   expect(await lossOf()).toBe('intact');
 });
 
-test('a file that the node can no longer reach is lost, and other errors are thrown', async () => {
+test('the data file monitor reports a file that the node can no longer access as lost, and throws other errors', async () => {
   for (const code of ['EACCES', 'ESTALE']) {
     void failOnce('stat', path, code);
     expect(await lossOf()).toBe('gone');
@@ -60,7 +60,7 @@ test('a file that the node can no longer reach is lost, and other errors are thr
   await expect(watch.findOverwritten({ path, offset: 0 })).rejects.toThrow('EIO');
 });
 
-test('an overwritten file is detected at the newest write, or once at the previous write', async () => {
+test("the data file monitor detects an overwritten file by checking the place of the node's newest write, and once more that of the previous write", async () => {
   const changed = [{ path, how: 'changed' }];
   const at = (offset: number) => watch.findOverwritten({ path, offset });
   expect([await at(0), await at(1)]).toEqual([[], []]);

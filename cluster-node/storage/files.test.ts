@@ -15,7 +15,7 @@ import {
   writeFully,
 } from './files.ts';
 
-test('short reads and writes are continued, and a write without progress fails', async () => {
+test('the file helpers continue after a short read or write, and fail if a write makes no progress', async () => {
   const path = join(temporaryDisk(), 'file');
   const handle = await open(path, 'w+');
   for (const call of ['writeBuffer', 'read'] as const)
@@ -39,7 +39,7 @@ test.for<(...args: Parameters<typeof replaceFileSync>) => unknown>([replaceFile,
   },
 );
 
-test('a zeroed file has exactly its size, and removing it twice is no error', async () => {
+test('a file that is preallocated with zeros has exactly the requested size, and removing it twice is no error', async () => {
   const root = temporaryDisk();
   const path = join(root, 'file');
   await createZeroedFile(path, 1_100_000);
@@ -48,7 +48,7 @@ test('a zeroed file has exactly its size, and removing it twice is no error', as
   expect(readdirSync(root)).toEqual([]);
 });
 
-test('a new directory is private, and needs its parent but no permission to read it', async () => {
+test('a new storage directory is accessible only to its owner, and its parent must exist but need not be readable', async () => {
   const root = temporaryDisk();
   const path = join(root, 'new');
   await expect(makeFolder(join(path, 'below'))).rejects.toThrow('ENOENT');

@@ -38,7 +38,7 @@ test.for(['log', 'snapshots', '.'])('the data directory check refuses a file in 
   expect(() => checkFileTypes(root)).toThrow('is a file where a directory should be');
 });
 
-test('the data directory check ignores unknown names and vanished files', () => {
+test("the check of a node's data directory ignores unknown file names, and files that vanish during the check", () => {
   for (const name of [
     'other',
     'log/other',
@@ -53,7 +53,7 @@ test('the data directory check ignores unknown names and vanished files', () => 
   restore();
 });
 
-test('the data directory check allows a metadata file up to 1 MiB', () => {
+test("the check of a node's data directory accepts a metadata file of 1 MiB, and refuses a larger one", () => {
   writeFileSync(at('synced'), Buffer.alloc(1 << 20));
   check();
   writeFileSync(at('synced'), 'x', { flag: 'a' });
@@ -69,7 +69,7 @@ test('the data directory check refuses a socket, a device and a dangling link', 
   expect(check).toThrow(mismatch('ENOENT'));
 });
 
-test('missing permissions and a read-only file system keep their error code', () => {
+test("the data directory check passes on the system's error code for missing permissions and for a read-only file system", () => {
   void failOnce('access', root, 'EACCES');
   expect(check).toThrow(mismatch('EACCES'));
   void failOnce('access', root, 'EACCES');

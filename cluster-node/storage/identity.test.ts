@@ -30,7 +30,7 @@ const superblock: Superblock = {
   createdAtUnixMs: 1,
 };
 
-test('a superblock needs any two intact copies that agree', async () => {
+test("a data directory's superblock is accepted only if at least two of its copies are intact and agree", async () => {
   await writeSuperblock(at('superblock'), superblock);
   const file = readFileSync(at('superblock'));
   for (let mask = 0; mask < 16; mask++) {
@@ -46,19 +46,19 @@ test('a superblock needs any two intact copies that agree', async () => {
 });
 
 test.for([{ memberSlot: 0 }, { incarnation: 'x00c0ffee00c0ffee' }, { incarnation: '00c0ffee00c0ffeex' }])(
-  'a superblock with %o is refused',
+  'a data directory whose superblock has %o is refused',
   async (wrong) => {
     await writeSuperblock(at('superblock'), { ...superblock, ...wrong });
     await expect(readSuperblock(at('superblock'))).rejects.toThrow(caused('DataMismatchError'));
   },
 );
 
-test('a superblock without a format is refused', async () => {
+test('a data directory whose superblock has no format version is refused', async () => {
   await writeSuperblock(at('superblock'), {} as Superblock);
   await expect(readSuperblock(at('superblock'))).rejects.toThrow('format unknown');
 });
 
-test("a start refuses another node's data, and records without a superblock", async () => {
+test("a node refuses to start on another node's data directory, or on log records without a superblock", async () => {
   const { storage, write } = await openSmall(root);
   await write(accepted(1, 10, 'a'));
   await storage.close();
@@ -74,7 +74,7 @@ test("a start refuses another node's data, and records without a superblock", as
   expect(segmentPaths(root)).toEqual([at(logSegmentPath(1))]);
 });
 
-test('a file that cannot be read is never taken for a missing one', async () => {
+test('a node never mistakes an unreadable file of its data directory for a missing one', async () => {
   await (await openSmall(root)).storage.close();
   for (const [call, name] of [
     ['openFileHandle', 'superblock'],
@@ -97,20 +97,20 @@ test('a file that cannot be read is never taken for a missing one', async () => 
   await expect(openSmall(root)).rejects.toThrow('is a directory where');
 });
 
-test('a file in the place of the data directory, and a damaged first-start record, are refused', async () => {
+test("opening a node's storage fails if its data directory is a plain file, and so does reading a damaged marker of the node's first start", async () => {
   writeFileSync(at('file'), '{}');
   for (const name of ['file', 'file/data'])
     await expect(openSmall(at(name))).rejects.toThrow(caused('DataMismatchError'));
   await expect(readFirstStartRecord(at('file'))).rejects.toThrow(caused('DataDamagedError'));
 });
 
-test('only the owner can read the data', async () => {
+test("only the owning user can read a node's data directory", async () => {
   await (await openSmall(at('data'))).storage.close();
   for (const name of ['.', 'log', 'superblock', 'lock-owner', logSegmentPath(1)])
     expect(statSync(at(`data/${name}`)).mode & 0o77).toBe(0);
 });
 
-test("a data directory can be locked only once, and the error names the owner's pid", () => {
+test('a data directory cannot be locked twice, and the error names the pid that holds the lock', () => {
   const lock = lockDataFolder(root);
   expect(() => lockDataFolder(root)).toThrow(`(pid ${process.pid})`);
   for (const [text, shown] of [
@@ -131,7 +131,7 @@ test("a data directory can be locked only once, and the error names the owner's 
   expect(() => lockDataFolder(root)).toThrow('EISDIR');
 });
 
-test('the error for a fenced node names the later generation', () => {
+test('the start error of a node that a cluster restore has fenced off names the newer cluster generation that superseded it', () => {
   expect(() => checkSupersededMarker('c-test0001/3/1000\n', 'c-test0001')).toThrow('generation 3');
 });
 
@@ -140,11 +140,11 @@ test.for([
   [0, true],
   [3_600_000, true],
   [3_600_001, false],
-] as const)('a second disk failure after %i ms is final: %s', ([afterMs, isFinal]) => {
+] as const)('a disk failure %i ms after another counts as permanent: %s', ([afterMs, isFinal]) => {
   expect([recordDiskFailure(root, 1000), recordDiskFailure(root, 1000 + afterMs)]).toEqual([false, isFinal]);
 });
 
-test('the peer-disk and quarantine files read back, and a wrong checksum is refused', () => {
+test("a node's files about its peers' disks and about its own quarantine read back unchanged, and a wrong checksum is refused", () => {
   const disks = { 2: { incarnation: 'a', syncedUpTo: 77 } };
   const text = String(encodePeerDisks(disks));
   expect(parsePeerDisks(text)).toEqual(disks);

@@ -62,7 +62,7 @@ function start() {
   };
 }
 
-test('a write is reported once, and a head record and the sync mark follow automatically', async () => {
+test('a log write is reported as durable once, and the log then records by itself how far it is synced, both in the segment and in a marker file', async () => {
   const { driver, write, events, mark, at, durations, isPending } = start();
   const sinceMs = performance.now();
   write(1);
@@ -75,7 +75,7 @@ test('a write is reported once, and a head record and the sync mark follow autom
   await expect.poll(mark).toBe(3);
 });
 
-test('a head is written only 200 ms after the last batch, but the sync mark follows while batches keep coming', async () => {
+test('the log appends its sync confirmation record only after 200 ms without writes, but updates its sync marker file while writes keep coming', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
   const { driver, write, events, mark } = start();
@@ -96,7 +96,7 @@ test('a head is written only 200 ms after the last batch, but the sync mark foll
   expect(events).toEqual(['durable 1', 'durable 2', 'durable 3']);
 });
 
-test('closing writes the appended records and the sync mark, and nothing is written afterwards', async () => {
+test('closing the log writes the appended records and the marker of how far it is synced, and nothing is written afterwards', async () => {
   const { driver, append, write, events, mark } = start();
   append(1);
   await driver.until(() => true);
@@ -107,7 +107,7 @@ test('closing writes the appended records and the sync mark, and nothing is writ
 });
 
 test.for(['awaitPendingWrite', 'flush'] as const)(
-  'a write that nobody awaits is reported after %s, and the next one at once',
+  'a background log write is reported as durable only after the call %s, and the next write without another call',
   async (call) => {
     const { driver, append, events, seen, at } = start();
     append(1);
@@ -122,7 +122,7 @@ test.for(['awaitPendingWrite', 'flush'] as const)(
   },
 );
 
-test('a delayed write is pending, is not durable, and includes the delay in its duration', async () => {
+test('a log write with an injected delay stays pending and not durable meanwhile, and its reported duration includes the delay', async () => {
   const { driver, write, events, seen, isPending, durations } = start();
   const { promise, resolve } = Promise.withResolvers<void>();
   const remove = driver.gate.add(() => promise);
@@ -141,7 +141,7 @@ test('a delayed write is pending, is not durable, and includes the delay in its 
   expect(driver.gate.isOpen).toBe(true);
 });
 
-test('a write that lacks space or a descriptor is retried, and each cause is reported once', async () => {
+test('a log write that fails for lack of disk space or file descriptors is retried, and each cause is reported once', async () => {
   const { driver, write, events, seen, isPending, at } = start();
   const codes = ['ENOSPC', 'EDQUOT', 'EMFILE'];
   driver.gate.add(async () => {
@@ -158,7 +158,7 @@ test('a write that lacks space or a descriptor is retried, and each cause is rep
   expect(readFileSync(at(logSegmentPath(1))).includes('SYNR')).toBe(true);
 });
 
-test('a failed write is never retried or reported as durable', async () => {
+test('a log write that fails with a disk error is never retried or reported as durable', async () => {
   const { driver, write, events, seen, mark } = start();
   const remove = driver.gate.add(() => Promise.reject(new InjectedDiskError('EIO', 'f-1')));
   write(1);
@@ -169,7 +169,7 @@ test('a failed write is never retried or reported as durable', async () => {
   expect([events, mark()]).toEqual([['fatal EIO'], 0]);
 });
 
-test('a failed sync of the next segment stops the writes to the current one too', async () => {
+test('a failed fsync of the preallocated next log segment stops the writes to the current segment too', async () => {
   const { driver, write, events, seen, at } = start();
   void failOnce('fsync', logSegmentPath(2), 'EIO');
   write(1, 1500);
@@ -179,7 +179,7 @@ test('a failed sync of the next segment stops the writes to the current one too'
   expect([events, existsSync(at(logSegmentPath(2)))]).toEqual([['durable 1', 'fatal EIO'], false]);
 });
 
-test('a segment that does not fit stalls the log only once a write needs it', async () => {
+test('a lack of disk space for the next log segment stalls the log only once a write needs that segment', async () => {
   const { write, events, seen, isPending } = start();
   const sinceMs = performance.now();
   let attempts = 0;
@@ -198,7 +198,7 @@ test('a segment that does not fit stalls the log only once a write needs it', as
   expect(events).toEqual(['durable 1', 'stalled ENOSPC', 'resumed', 'durable 2']);
 });
 
-test('closing gives up on a full disk, and rejects the waiting callers', async () => {
+test('closing the log on a full disk stops retrying, and rejects the callers that wait for their writes', async () => {
   const { driver, write, events } = start();
   driver.gate.add(() => Promise.reject(systemError('ENOSPC')));
   write(1);
@@ -207,7 +207,7 @@ test('closing gives up on a full disk, and rejects the waiting callers', async (
   expect([await waiting, events]).toEqual([expect.any(LogClosedError), []]);
 });
 
-test('a missing segment is created and reported once, but a missing mark is left alone', async () => {
+test('the log writer recreates a deleted segment file and reports it once, but does not recreate a deleted sync marker file', async () => {
   const { driver, write, seen, at } = start();
   for (const file of [logSegmentPath(1), SYNC_MARK_FILE]) rmSync(at(file));
   let attempts = 0;

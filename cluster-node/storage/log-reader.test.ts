@@ -28,14 +28,14 @@ function readWhileTrimmed(reader: LogReader, index: LogEntryIndex): Promise<unkn
   return reading;
 }
 
-test('a segment that is removed while it is read was trimmed, not damaged', async () => {
+test('a log segment that is deleted while it is being read counts as trimmed, not as damaged', async () => {
   const { reader, index } = readerOfNothing();
   await expect(reader.readEntries(1, 1000)).rejects.toMatchObject({ code: 'ENOENT' });
   await expect(readWhileTrimmed(reader, index)).rejects.toThrow(LogTrimmedError);
   await reader.close();
 });
 
-test('an invalid record is reported as damaged only if its slot has not been trimmed', async () => {
+test('the log reader reports an invalid record as damaged only if its slot has not been trimmed', async () => {
   const path = join(dataDir, logSegmentPath(1));
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, Buffer.alloc(4096));

@@ -77,14 +77,14 @@ async function writeSlots(upTo: number, acknowledge?: (state: Acknowledged) => v
 
 const firstStart = async () => (await start()).storage.close();
 
-test('a first start either leaves a complete identity, or counts as not having happened', async () => {
+test("a power cut during a node's first start leaves either its complete identity on disk, or a node that counts as never started", async () => {
   const run = await record(root, { upTo: 0 }, firstStart);
   await run.cutEverywhere(recover);
   await run.cutAtEnd(expectVotes);
   await run.cutAtEnd(async () => expect(await readFirstStartRecord(firstStartPath)).not.toBeNull());
 });
 
-test('a first start that was killed can be repeated, and then survives a power cut', async () => {
+test("a node's first start can be repeated after a kill, and its data then survives a power cut", async () => {
   const run = await record(root, { upTo: 0 }, firstStart);
   for await (const restart of run.restarts(firstStart)) {
     await restart.cutEverywhere(recover);
@@ -92,21 +92,21 @@ test('a first start that was killed can be repeated, and then survives a power c
   }
 });
 
-test('acknowledged votes and the sync mark survive a power cut, across new segments', async () => {
+test('acknowledged Paxos votes and the marker of how far the log is synced survive a power cut, also while new segments are created', async () => {
   await writeSlots(0);
   const run = await record<Acknowledged>(root, { upTo: 0 }, (acknowledge) => writeSlots(5, acknowledge));
   expect(existsSync(join(dataDir, logSegmentPath(3)))).toBe(true);
   await run.cutEverywhere(expectVotes);
 });
 
-test('a start makes durable what a killed process has left in the page cache', async () => {
+test("a node's start makes durable the log data that a killed process has left in the page cache", async () => {
   await writeSlots(0);
   const run = await record<Acknowledged>(root, { upTo: 0 }, (acknowledge) => writeSlots(1, acknowledge));
   for await (const restart of run.restarts((acknowledge) => writeSlots(3, acknowledge)))
     await restart.cutEverywhere(expectVotes);
 });
 
-test('deleting segments leaves no gap, even if the next start has to finish it', async () => {
+test('a power cut while old log segments are deleted leaves no gap in the log, even if the next start has to finish the deletion', async () => {
   await writeSlots(9);
   const run = await record<Acknowledged>(root, { upTo: 9 }, async (acknowledge) => {
     const { storage } = await start();
@@ -119,7 +119,7 @@ test('deleting segments leaves no gap, even if the next start has to finish it',
   for await (const restart of run.restarts(recover)) await restart.cutEverywhere(expectVotes);
 });
 
-test('a data directory that was deleted under a running node is durable once it is written again', async () => {
+test('a data directory that was deleted under a running node survives a power cut once the node has written it again', async () => {
   await writeSlots(3);
   const run = await record(root, false, async (acknowledge) => {
     const { storage } = await start();
@@ -140,7 +140,7 @@ test('a data directory that was deleted under a running node is durable once it 
   });
 });
 
-test('a new segment is synced in steps, so that it does not delay the log', async () => {
+test('a new log segment file is synced in small portions, so that one large fsync does not delay log writes', async () => {
   const run = await record(root, null, () => createZeroedFile(join(root, 'segment'), 3 << 20));
   expect(run.maxUnsyncedBytes).toBe(1 << 20);
 });

@@ -8,7 +8,7 @@ import { recordDiskFailure } from './disk-failures.ts';
 import { replaceFile, replaceFileSync } from './files.ts';
 import { markDataSuperseded, checkDataNotSuperseded, SupersededError } from './superseded.ts';
 
-test('a node that was fenced stays fenced after a power cut', async () => {
+test('a node that a cluster restore has fenced off stays fenced after a power cut', async () => {
   const root = temporaryDisk();
   const later = 'c-test0001/2/1000';
   const run = await record(root, false, async (acknowledge) => {
@@ -23,7 +23,7 @@ test('a node that was fenced stays fenced after a power cut', async () => {
   });
 });
 
-test('a disk failure still counts after a reset of the host', async () => {
+test("a node's note of a disk failure survives a power cut, so that the next failure counts as the second", async () => {
   const root = temporaryDisk();
   const run = await record(root, null, () => recordDiskFailure(root, 1e12));
   await run.cutAtEnd(() => expect(recordDiskFailure(root, 1e12 + 1)).toBe(true));

@@ -49,7 +49,7 @@ test('after a power cut a snapshot is complete or absent, and present if it was 
   await (await record<number>(root, 0, takeThree)).cutEverywhere(expectSnapshot);
 });
 
-test('a snapshot that a start finds after a kill survives a power cut', async () => {
+test('a snapshot that a node finds at its start after a kill survives a later power cut', async () => {
   const run = await record<number>(root, 0, takeThree);
   const restarts = run.restarts(async (acknowledge) =>
     acknowledge((await (await open()).latest()).snapshot?.slot ?? 0),
@@ -57,7 +57,7 @@ test('a snapshot that a start finds after a kill survives a power cut', async ()
   for await (const restart of restarts) await restart.cutEverywhere(expectSnapshot);
 });
 
-test('a fetched snapshot survives a power cut once accepted, and an interrupted fetch can be completed', async () => {
+test('a snapshot fetched from a peer survives a power cut once accepted, and a fetch that the power cut interrupted can be completed', async () => {
   const fetch = await peerWith(50);
   const run = await record<number>(root, 0, async (acknowledge) => {
     await fetch(await open());
@@ -75,20 +75,20 @@ test('a fetched snapshot survives a power cut once accepted, and an interrupted 
   });
 });
 
-test('snapshots that were dropped as untrustworthy do not come back after a power cut', async () => {
+test('snapshots that a node deleted as untrustworthy do not come back after a power cut', async () => {
   await takeThree(() => undefined);
   const run = await record(root, 20, async () => (await open()).dropAbove(20));
   await run.cutEverywhere(expectSnapshot);
   await run.cutAtEnd(async () => expect(await (await open()).slots()).toEqual([20]));
 });
 
-test('a large snapshot is synced in steps, so that it does not delay the log', async () => {
+test('a large snapshot is synced in small portions, so that one large fsync does not delay log writes', async () => {
   const run = await record(root, null, async () => void (await take(await open(), 10, Buffer.alloc(6 * MIB))));
   expect(run.maxUnsyncedBytes).toBeGreaterThan(3 * MIB);
   expect(run.maxUnsyncedBytes).toBeLessThan(5 * MIB);
 });
 
-test('a large fetched snapshot is synced in steps too', async () => {
+test('a large snapshot that is fetched from a peer is synced to disk in small portions, not all at its end', async () => {
   const run = await record(root, null, async () => {
     const incoming = await (await open()).receive({ slot: 10, sha256: 'a'.repeat(64), fileBytes: 10 * MIB });
     for (let at = 0; at < 10 * MIB; at += MIB) await incoming.append(at, [Buffer.alloc(MIB)]);

@@ -30,7 +30,7 @@ async function start(snapshotSlot = 0) {
   return opened;
 }
 
-test('a page is bounded by its size or its buffer, and costs one read per segment', async () => {
+test("a page of log entries is limited by the requested size or the caller's buffer, and costs one disk read per segment", async () => {
   const { storage } = await start();
   let reads = 0;
   intercept('read', '.log', (real, args) => {
@@ -54,14 +54,14 @@ test('a page is bounded by its size or its buffer, and costs one read per segmen
   }
 });
 
-test('an entry that was written after the last read is found', async () => {
+test('the log reader finds an entry that was appended after its previous read', async () => {
   const { storage, write } = await start();
   await storage.readEntries(8, 1);
   await write(accepted(9, 10, 'new'), { kind: 'decided', upTo: 9 });
   expect(await storage.readEntries(9, 1)).toEqual([entry(9, 10, 'new')]);
 });
 
-test('a misplaced or shortened record is damaged, and a failed read is an error', async () => {
+test('the log reader treats a misplaced or shortened record as damage, but passes on a failed disk read as an error', async () => {
   const { storage } = await start();
   writeFileSync(pathOf(2), readFileSync(pathOf(3)));
   truncateSync(pathOf(3), 1000);
@@ -80,7 +80,7 @@ test('a misplaced or shortened record is damaged, and a failed read is an error'
   }
 });
 
-test('a slot that is trimmed while it is being read is omitted', async () => {
+test('the log reader omits a slot that is trimmed while it is being read', async () => {
   const { storage } = await start();
   for (const slot of [1, 2]) {
     const restore = intercept('read', pathOf(1), async (real, args) => {
@@ -96,7 +96,7 @@ test.for<[string, (storage: NodeStorage, slot: number) => Promise<unknown>]>([
   ['a page', async (storage, slot) => (await storage.readEntries(slot, 1))[0]],
   ['an entry', (storage, slot) => storage.held.entry(slot)],
   ['a window', async (storage, slot) => (await storage.held.window({ fromSlot: slot, upToSlot: slot }))[0]],
-])('reading %s scans the segments that the start skipped only if it needs them', async ([, read]) => {
+])('reading %s scans the old log segments that startup skipped only if it needs them', async ([, read]) => {
   const { storage } = await start(5);
   await storage.trimBelow(3, 0);
   await expect(storage.readEntries(3, 1)).rejects.toThrow('in a snapshot only');
@@ -105,7 +105,7 @@ test.for<[string, (storage: NodeStorage, slot: number) => Promise<unknown>]>([
   expect(storage.damages).toEqual([]);
 });
 
-test('the check of skipped segments waits for a descriptor, and reports a missing file', async () => {
+test('the later check of the old log segments that startup skipped retries if file descriptors run out, and reports a missing segment', async () => {
   const { storage } = await start(5);
   expect(storage.damages).toEqual([]);
   rmSync(pathOf(1));
@@ -116,7 +116,7 @@ test('the check of skipped segments waits for a descriptor, and reports a missin
   await expect(storage.readEntries(1, 1)).rejects.toThrow(`${root}: the entry of slot 1 is damaged`);
 });
 
-test('the check of skipped segments ends with a disk error, or when the log is closed', async () => {
+test('the later check of the old log segments that startup skipped stops at a disk error, or when the log is closed', async () => {
   const { storage } = await start(5);
   void failOnce('read', pathOf(1), 'EIO');
   await expect(storage.sealed.run()).rejects.toThrow('EIO');
@@ -128,7 +128,7 @@ test('the check of skipped segments ends with a disk error, or when the log is c
   expect(failure).toBeInstanceOf(LogClosedError);
 });
 
-test('byte distances between slots are exact, or in whole segments where the start skipped those', async () => {
+test('the number of log bytes between two slots is exact, but counted in whole segments where startup skipped reading them', async () => {
   const { storage } = await start(5);
   const pairs = [
     [5, 7],
@@ -150,7 +150,7 @@ test('byte distances between slots are exact, or in whole segments where the sta
   ]);
 });
 
-test('the storage statistics track recovered records, unsynced records and durable votes', async () => {
+test("the log's statistics track the records recovered at startup, the unsynced records and the Paxos votes on disk", async () => {
   const { storage, write } = await start();
   expect(storage.found).toEqual({ promised: 10, decidedUpTo: 8, undecided: 0, faulty: 0, droppedBytes: 0 });
   expect([storage.foundUpTo, storage.writingForMs(1), storage.gate.isOpen]).toEqual([storage.syncedUpTo, 0, true]);
@@ -165,7 +165,7 @@ test('the storage statistics track recovered records, unsynced records and durab
   expect(storage.votedUpTo).toBe(storage.syncedUpTo);
 });
 
-test('a start restores the size of a short segment, and a refusal names up to three damaged places', async () => {
+test("a node's start extends a shortened log segment to its full size, and a refusal to start names up to three damaged places", async () => {
   truncateSync(pathOf(4), 3900);
   await (await start()).storage.close();
   expect(statSync(pathOf(4)).size).toBe(4096);
@@ -173,7 +173,7 @@ test('a start restores the size of a short segment, and a refusal names up to th
   await expect(start()).rejects.toThrow(/\((log\/\d+\.log, offset 8: bitRot(; )?){3}\)/);
 });
 
-test('a snapshot is installed only once the log records it on disk, and an older snapshot changes nothing', async () => {
+test('installing a snapshot completes only once the log has recorded it on disk, and installing an older snapshot changes nothing', async () => {
   const { storage } = await start();
   await storage.installSnapshot(20);
   expect([storage.baseSlot, storage.firstSlot, storage.syncedUpTo]).toEqual([20, 21, storage.foundUpTo + 1]);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { readSafeInteger, writeSafeInteger } from './safe-integer.ts';
 
-test('integers around every power of two have the bytes of an unsigned 64-bit integer', () => {
+test('JavaScript integers around every power of two are encoded with the same bytes as an unsigned 64-bit integer', () => {
   const buffer = Buffer.alloc(9);
   for (let bits = 0n; bits < 64n; bits++)
     for (const value of [2n ** bits - 1n, 2n ** bits, 2n ** bits + 1n]) {
@@ -12,7 +12,7 @@ test('integers around every power of two have the bytes of an unsigned 64-bit in
     }
 });
 
-test.for([-1, 1])('an access outside the buffer throws (offset %i)', (offset) => {
+test.for([-1, 1])('64-bit integer access outside the buffer throws (offset %i)', (offset) => {
   expect(() => readSafeInteger(Buffer.alloc(8), offset)).toThrow(RangeError);
   expect(() => writeSafeInteger(Buffer.alloc(8), 1, offset)).toThrow(RangeError);
 });

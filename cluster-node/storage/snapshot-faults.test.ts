@@ -51,7 +51,7 @@ test('the newest snapshot is found by the slot in its file name, and other names
   expect(await store.openForReading(8)).toBeNull();
 });
 
-test('loading skips snapshots that are misnamed or cannot be built, and remembers them', async () => {
+test('loading the newest snapshot skips files that are misnamed or cannot be decoded, and does not try them again', async () => {
   for (const slot of [1, 2]) await take(slot);
   copyFileSync(store.pathOf(1), store.pathOf(3));
   const damaged: Error[] = [];
@@ -69,7 +69,7 @@ test('loading skips snapshots that are misnamed or cannot be built, and remember
   expect(await store.load(text, note)).toBeNull();
 });
 
-test('a start leaves the check of the content for later, and a read error is not damage', async () => {
+test('loading a snapshot at startup leaves the checksum of its content to a later check, and a disk read error does not count as damage', async () => {
   await take(1);
   store = await openSnapshotStore({ dataDir, clusterId: 'c' });
   const load = () => store.load(text, () => expect.unreachable());
@@ -90,7 +90,7 @@ test.for(['writeBuffer', 'fsync', 'rename'] as const)('a failed %s leaves only t
   expect(names()).toEqual([basename(store.pathOf(1))]);
 });
 
-test('a snapshot is neither taken nor fetched into the space of the log', async () => {
+test('a node neither takes nor fetches a snapshot if that would use the disk space reserved for the log', async () => {
   const { offered, file } = await offer();
   const incoming = await store.receive(offered);
   await incoming.append(0, [file.subarray(0, -10)]);
@@ -105,7 +105,7 @@ test('a snapshot is neither taken nor fetched into the space of the log', async 
   expect(names()).toHaveLength(1);
 });
 
-test('making room deletes partial files and ends a fetch, but keeps snapshots', async () => {
+test('freeing disk space for the log deletes partial snapshot files and aborts a snapshot transfer, but keeps complete snapshots', async () => {
   const { offered, file } = await offer();
   await take(1);
   const restarted = await openSnapshotStore({ dataDir, clusterId: 'c' });
@@ -123,7 +123,7 @@ test('making room deletes partial files and ends a fetch, but keeps snapshots', 
   await expect(store.accept(incoming, building)).rejects.toThrow('because the log needs the disk space');
 });
 
-test('a short write of fetched bytes is completed, or undone if that fails', async () => {
+test('a short disk write of snapshot bytes from a peer is completed, or undone if completing it fails', async () => {
   const { offered, file } = await offer();
   const incoming = await store.receive(offered);
   intercept('writeBuffers', '.incoming', (real, args) => real(...args.with(1, (args[1] as Buffer[]).slice(0, 1))));
@@ -147,7 +147,7 @@ test.for([
   ['rename', 'ENOSPC', false],
   ['rename', 'EIO', true],
   ['fsync', 'EIO', false],
-] as const)('after %s fails with %s, the fetched file is kept: %s', async ([call, code, isKept]) => {
+] as const)('after %s fails with %s, a snapshot download is kept for resuming: %s', async ([call, code, isKept]) => {
   const { offered, file } = await offer();
   const incoming = await store.receive(offered);
   void failOnce(call, '.incoming', code);
@@ -161,7 +161,7 @@ test.for([
 });
 
 test.for([{ slot: 6 }, { sha256: 'a'.repeat(64) }, { fileBytes: 1 }, { clusterId: 'other' }])(
-  'a fetched snapshot with an unexpected %o is discarded',
+  'a snapshot fetched from a peer is discarded if the peer had announced a different %o',
   async (other) => {
     const { offered } = await offer();
     const incoming = await store.receive(offered);
@@ -172,7 +172,7 @@ test.for([{ slot: 6 }, { sha256: 'a'.repeat(64) }, { fileBytes: 1 }, { clusterId
   },
 );
 
-test('an accepted snapshot replaces the oldest, and its digest cannot name another path', async () => {
+test('a snapshot accepted from a peer replaces the oldest one, and the digest that the peer sends cannot be used for path traversal', async () => {
   const { offered, file } = await offer();
   for (const slot of [1, 2]) await take(slot);
   for (const sha256 of [`/${offered.sha256}`, `${offered.sha256}/`])
@@ -183,7 +183,7 @@ test('an accepted snapshot replaces the oldest, and its digest cannot name anoth
   expect(await store.slots()).toEqual([5, 2]);
 });
 
-test('a snapshot can be aborted while it waits to keep its rate', async () => {
+test('writing a snapshot can be aborted while it sleeps to respect its rate limit', async () => {
   store = await openSnapshotStore({ dataDir, clusterId: 'c', bytesPerSecond: 0.001 });
   const abort = new AbortController();
   const taking = take(1, { signal: abort.signal });
@@ -193,7 +193,7 @@ test('a snapshot can be aborted while it waits to keep its rate', async () => {
   await expect(taking).rejects.toMatchObject(failure('ABORT_ERR'));
 });
 
-test('a snapshot is synced every 4 MiB and at its end, and reports each duration', async () => {
+test('a snapshot file is synced every 4 MiB and at its end, and the duration of each fsync is reported', async () => {
   const durations: number[] = [];
   store = await openSnapshotStore({ dataDir, clusterId: 'c', onSynced: (ms) => durations.push(ms) });
   const sinceMs = performance.now();

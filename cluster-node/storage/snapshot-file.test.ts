@@ -32,7 +32,7 @@ function verify(file: Uint8Array) {
 }
 
 test.for([0, 1, 65_536, 1 << 20, 3_300_000])(
-  'a state of %i bytes reads back, also if the reader keeps the chunks',
+  'a snapshot file with %i bytes of state reads back unchanged, also if the reader holds on to the chunks that it gets',
   async (bytes) => {
     const state = Buffer.alloc(bytes, 'eleven long');
     const { file, info } = encode(state);
@@ -43,7 +43,7 @@ test.for([0, 1, 65_536, 1 << 20, 3_300_000])(
   },
 );
 
-test('every changed, missing or extra byte is found', async () => {
+test('verifying a snapshot file detects every changed, missing or extra byte', async () => {
   const { file } = encode(Buffer.from('state'));
   for (const [at, byte] of file.entries()) {
     await expect(verify(file.with(at, byte ^ 0x80)), `byte ${at}`).rejects.toThrow(DataDamagedError);
@@ -60,7 +60,7 @@ test('every changed, missing or extra byte is found', async () => {
     await expect(verify(damaged)).rejects.toThrow(text);
 });
 
-test('a trailer of another state is found, by its length even if the content is not checked', async () => {
+test("a snapshot file with another snapshot's trailer is rejected, and a wrong length in it is noticed even if the content check is skipped", async () => {
   const { file } = encode(Buffer.from('state'));
   const withTrailerOf = (text: string) =>
     Buffer.concat([file.subarray(0, -TRAILER_BYTES), encode(Buffer.from(text)).file.subarray(-TRAILER_BYTES)]);
@@ -73,7 +73,7 @@ test('a trailer of another state is found, by its length even if the content is 
   await expect(unchecked()).rejects.toThrow('chunk 0');
 });
 
-test('chunks that are not full read back', async () => {
+test('a snapshot file is valid even if its chunks are smaller than the full chunk size', async () => {
   const state = Buffer.alloc(2_400_000, 'eleven long');
   const { file } = encode(state);
   const chunks = Array.from({ length: 40 }, (_, index) => {
@@ -91,14 +91,14 @@ test.for([
   ['slot', 27, 255],
   ['cluster id', 28, 6],
   ['configuration', 33, 1],
-] as const)('a header with a valid CRC and an impossible %s is refused', async ([, at, value]) => {
+] as const)('a snapshot header with a valid CRC and an impossible %s is refused', async ([, at, value]) => {
   const { file } = encode(Buffer.alloc(0));
   file[at] = value;
   file.writeUInt32LE(crc32(file.subarray(20, 20 + file.readUInt32LE(12)), crc32(file.subarray(0, 16))), 16);
   await expect(verify(file)).rejects.toThrow('contradicts itself');
 });
 
-test('a header may be empty, and may have up to 1 MiB', async () => {
+test("a snapshot file's header data may be empty, and may have up to 1 MiB", async () => {
   const withBytes = (bytes: number) =>
     encode(Buffer.alloc(0), { clusterId: '', slot: 1, configuration: new Uint8Array(bytes - 16) });
   for (const bytes of [16, 1 << 20])
@@ -106,7 +106,7 @@ test('a header may be empty, and may have up to 1 MiB', async () => {
   expect(() => withBytes((1 << 20) + 1)).toThrow(RangeError);
 });
 
-test('a state is built only from the whole file, and a disk error is not taken for damage', async () => {
+test('loading a snapshot fails unless its file is read to the end, and a disk read error is not reported as damage', async () => {
   const { file } = encode(Buffer.from('state'));
   await expect(buildFromSnapshotFile(path, async () => null, {})).rejects.toMatchObject({
     name: 'DataDamagedError',

@@ -24,7 +24,7 @@ async function receivedWithFailing(call: 'datasync' | 'sync') {
   return { store, incoming };
 }
 
-test.for(['datasync', 'sync'] as const)('a complete file whose %s failed is not resumed', async (call) => {
+test.for(['datasync', 'sync'] as const)('a snapshot download restarts if its final %s failed', async (call) => {
   const { store, incoming } = await receivedWithFailing(call);
   await expect(
     store.accept(
@@ -35,7 +35,7 @@ test.for(['datasync', 'sync'] as const)('a complete file whose %s failed is not 
   expect(await store.partlyFetchedSlot()).toBe(0);
 });
 
-test('an interrupted file whose sync failed is not resumed', async () => {
+test('an interrupted snapshot download starts again instead of resuming if the fsync of its partial file failed', async () => {
   const { store, incoming } = await receivedWithFailing('datasync');
   await incoming.close();
   expect(await store.partlyFetchedSlot()).toBe(0);

@@ -52,7 +52,7 @@ test('snapshots read back after a restart, and only the newest two are kept', as
   expect(await again.slots()).toEqual([4096, 2048]);
 });
 
-test("the file does not depend on the chunk sizes of the machine's stream", async () => {
+test('a snapshot file has the same bytes whatever chunk sizes the state machine streams its state in', async () => {
   const store = await open();
   await writeAt(store, 1024, 7);
   const first = readFileSync(fileOf(1024));
@@ -98,7 +98,7 @@ test('a partial snapshot from a crash is removed at the next start', async () =>
   expect(readdirSync(folder())).toEqual([]);
 });
 
-test('an aborted write leaves no file, releases the machine, and does not block the next write', async () => {
+test("an aborted snapshot write leaves no file, releases the state machine's stream, and does not block the next snapshot", async () => {
   const store = await open();
   const stop = new AbortController();
   let isLeft = false;
@@ -120,7 +120,7 @@ test('an aborted write leaves no file, releases the machine, and does not block 
   await writeAt(store, 2048);
 });
 
-test('writing respects the rate limit', async () => {
+test('writing a snapshot respects its rate limit', async () => {
   const store = await open({ bytesPerSecond: 1_000_000 });
   const startedAtMs = performance.now();
   await writeAt(store, 1024);
@@ -158,7 +158,7 @@ test('a snapshot transfer resumes after the receiver restarts', async () => {
   expect((await readAll((await openOther()).read(4096))).equals(machineAt(4096))).toBe(true);
 });
 
-test('a fetched snapshot is built while it arrives, and discarded if that fails', async () => {
+test('a snapshot from a peer is decoded while it still arrives, and its file is discarded if decoding fails', async () => {
   const sender = await open();
   // Enough for a sync on the way, and for memory to be used again.
   const machine = randomBytes(5_000_000);
@@ -188,7 +188,7 @@ test('a fetched snapshot is built while it arrives, and discarded if that fails'
   expect(await receiver.slots()).toEqual([4096]);
 });
 
-test('an open reader keeps working after its snapshot is deleted', async () => {
+test('an open reader of a snapshot keeps working after the snapshot file is deleted', async () => {
   const store = await open();
   await writeAt(store, 1024);
   const whole = readFileSync(fileOf(1024));
@@ -200,7 +200,7 @@ test('an open reader keeps working after its snapshot is deleted', async () => {
   await reader?.close();
 });
 
-test('a fetched snapshot is discarded if it is damaged or differs from the offer', async () => {
+test('a snapshot fetched from a peer is discarded if it is damaged or differs from what the peer announced', async () => {
   const sender = await open();
   await writeAt(sender, 4096);
   const other = mkdtempSync(join(dataDir, 'other-'));
@@ -224,7 +224,7 @@ test('a fetched snapshot is discarded if it is damaged or differs from the offer
   expect((await receiver.latest()).snapshot).toBeNull();
 });
 
-test('only one snapshot is fetched at a time, and an oversized partial file is restarted', async () => {
+test('only one snapshot is fetched from peers at a time, and a download starts again if its partial file is larger than the snapshot', async () => {
   const store = await open();
   const offered = { slot: 1024, sha256: 'a'.repeat(64), fileBytes: 100 };
   expect(await store.partlyFetchedSlot()).toBe(0);
@@ -241,7 +241,7 @@ test('only one snapshot is fetched at a time, and an oversized partial file is r
   await expect(store.receive({ ...offered, sha256: '../../x' })).rejects.toThrow(RangeError);
 });
 
-test('a partial fetch is deleted by a local snapshot that is at least as new, but not by an older snapshot', async () => {
+test('a partly downloaded snapshot is deleted when the node takes its own snapshot that is at least as new, but not an older one', async () => {
   const store = await open();
   await (await store.receive({ slot: 4096, sha256: 'b'.repeat(64), fileBytes: 100 })).close();
   const incoming = () => readdirSync(folder()).filter((name) => name.endsWith('.incoming'));
@@ -251,7 +251,7 @@ test('a partial fetch is deleted by a local snapshot that is at least as new, bu
   expect(incoming()).toEqual([]);
 });
 
-test('a running fetch fails with the reason when a local snapshot is at least as new', async () => {
+test('a running snapshot download fails, and says why, when the node takes its own snapshot that is at least as new', async () => {
   const store = await open();
   const bytes = new Uint8Array(10);
   const fetching = await store.receive({ slot: 4096, sha256: 'b'.repeat(64), fileBytes: 100 });

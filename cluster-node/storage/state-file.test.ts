@@ -12,13 +12,13 @@ function create() {
   return { folder, path, warn, file: new StateFile(path, jsonCodec(z.number()), { warn }) };
 }
 
-test.for(['', '{', '"seven"'])('a state file with the content %j reads as null', async (text) => {
+test.for(['', '{', '"seven"'])("a node's small state file with %j reads as null", async (text) => {
   const { path, file } = create();
   writeFileSync(path, text);
   expect([await file.read(), file.readSync()]).toEqual([null, null]);
 });
 
-test('a state file combines the values that arrive during a write, and stores the newest', async () => {
+test("a node's small state file that gets several new values during a disk write stores only the newest of them", async () => {
   const { file } = create();
   const first = file.write(1);
   await Promise.resolve();
@@ -29,7 +29,7 @@ test('a state file combines the values that arrive during a write, and stores th
   expect(await file.read()).toBeNull();
 });
 
-test('a state file reports a failed write, and then writes again', async () => {
+test("a failed write of a node's small state file is reported, and the next write works again", async () => {
   const { folder, file, warn } = create();
   rmSync(folder, { recursive: true });
   await expect(file.write(1)).rejects.toMatchObject({ code: 'ENOENT' });

@@ -52,13 +52,13 @@ test('a node that has run refuses an emptied or replaced data directory instead 
   await again.storage.close();
 });
 
-test('a new data directory has no promise and no entries', async () => {
+test('a new data directory has no Paxos promise and no log entries', async () => {
   const { storage } = await open(dataDir);
   expect(storage.recovered).toEqual({ promised: 0, decidedUpTo: 0, accepted: [], faulty: [] });
   await storage.close();
 });
 
-test('what was durable is recovered: the promise, the decided slot, and the highest accepted entries above it', async () => {
+test('a restart recovers the durable Paxos state: the promise, the decided slot, and the highest-ballot accepted entries above it', async () => {
   const first = await open(dataDir);
   await first.write({ kind: 'promised', ballot: 1025 }, accepted(1, 1025, 'one'), accepted(2, 1025, 'two'));
   await first.write({ kind: 'decided', upTo: 1 }, accepted(3, 1025, 'three'), accepted(5, 1025, 'five'));
@@ -75,7 +75,7 @@ test('what was durable is recovered: the promise, the decided slot, and the high
   await storage.close();
 });
 
-test('entries are read back across segments, in pages, also while more are written', async () => {
+test('log entries are read back across segments, in pages, also while more are written', async () => {
   const { storage, write } = await open(dataDir);
   const text = 'x'.repeat(100_000);
   for (let slot = 1; slot <= 400; slot += 20)
@@ -97,7 +97,7 @@ test('entries are read back across segments, in pages, also while more are writt
   await again.storage.close();
 });
 
-test('entries beyond the decided slot on disk are not returned', async () => {
+test('reading the log returns no entry beyond the last slot that is recorded on disk as decided', async () => {
   const { storage, write } = await open(dataDir);
   await write(accepted(1, 1025, 'one'), accepted(2, 1025, 'two'), { kind: 'decided', upTo: 1 });
   expect(await storage.readEntries(1, 1000)).toEqual([entry(1, 1025, 'one')]);
@@ -105,7 +105,7 @@ test('entries beyond the decided slot on disk are not returned', async () => {
   await storage.close();
 });
 
-test('trimming frees whole segments, and reading a trimmed slot fails with LogTrimmedError', async () => {
+test('trimming the log frees whole segments, and reading a trimmed slot fails with LogTrimmedError', async () => {
   const { storage, write } = await open(dataDir);
   const text = 'x'.repeat(100_000);
   for (let slot = 1; slot <= 400; slot += 20)
@@ -134,7 +134,7 @@ test('trimming frees whole segments, and reading a trimmed slot fails with LogTr
   await third.storage.close();
 });
 
-test('the sync mark is updated at run time, survives one damaged copy, and is required at the start', async () => {
+test('the file that marks how far the log is synced is updated at run time, survives damage to one of its copies, and is required at startup', async () => {
   const { storage, write } = await open(dataDir);
   await write(accepted(1, 1025, 'one'));
   const path = join(root, 'data/synced');
@@ -182,7 +182,7 @@ function isWritable(fd: string): boolean {
   return (flagsOf(fd) & constants.O_RDWR) !== 0;
 }
 
-test('a value that contains log records is not mistaken for records', async () => {
+test('log recovery does not mistake a stored value that contains the bytes of log records for real records', async () => {
   const first = await open(dataDir);
   await first.write(accepted(1, 1025, 'one'));
   await first.storage.close();
@@ -197,7 +197,7 @@ test('a value that contains log records is not mistaken for records', async () =
   await third.storage.close();
 });
 
-test('a folder of another format is refused and left alone, and the refusal says what to do', async () => {
+test('a data directory in another storage format is refused and left unchanged, and the error says what to do', async () => {
   const first = await open(dataDir);
   const { superblock } = first.storage;
   await first.storage.close();
@@ -207,7 +207,7 @@ test('a folder of another format is refused and left alone, and the refusal says
   await expect(open(dataDir)).rejects.toThrow(refused);
 });
 
-test('the reported log length counts the records up to the last vote that is on disk', async () => {
+test("the log's count of records up to its last Paxos vote grows only once a vote is on disk, and not for a record that marks slots decided", async () => {
   const { storage, write } = await open(dataDir);
   const writing = write(accepted(1, 1025, 'alice'));
   expect(storage.votedUpTo).toBe(storage.foundUpTo);

@@ -17,7 +17,7 @@ afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 const address = { memberSlot: 1, nodeId: 'n-test0001', name: 'a', address: '127.0.0.1', peerPort: 1, clientPort: 2 };
 
-test("the slot reader reports each slot's kind of value, the holes, and the highest accepted ballot", async () => {
+test("inspecting a range of log slots reports each slot's kind of value, the empty slots, and the highest accepted ballot", async () => {
   const { storage, write } = await open(dataDir);
   const stop = encodeConfiguration(firstConfiguration([address]));
   const stopEntry = { slot: 3, ballot: 1025, value: stop, digest: crc32Of(stop) };
@@ -33,7 +33,7 @@ test("the slot reader reports each slot's kind of value, the holes, and the high
   await storage.close();
 });
 
-test('the slot reader detects damage at run time, but checks a long value only if read alone', async () => {
+test('inspecting log slots detects damage at run time, but checks a long value only if its slot is read on its own', async () => {
   const { storage, write } = await open(dataDir);
   const long = `long${'.'.repeat(5000)}`;
   await write(
@@ -59,7 +59,7 @@ test('the slot reader detects damage at run time, but checks a long value only i
   await storage.close();
 });
 
-test('a slot that was damaged before the start is faulty until it is rewritten', async () => {
+test('inspecting the log shows a slot that was damaged before startup as corrupt until it is rewritten', async () => {
   const first = await open(dataDir);
   await first.write(accepted(1, 1025, 'one'), accepted(2, 1025, 'two'));
   await first.write(accepted(3, 1025, 'three'));
@@ -75,7 +75,7 @@ test('a slot that was damaged before the start is faulty until it is rewritten',
   await storage.close();
 });
 
-test('the slot reader omits trimmed slots', async () => {
+test('inspecting a range of log slots omits the trimmed ones', async () => {
   const { storage, write } = await open(dataDir);
   await write(accepted(1, 1025, 'one'), accepted(2, 1025, 'two'), { kind: 'decided', upTo: 2 });
   await storage.trimBelow(1, 0);

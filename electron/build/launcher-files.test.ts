@@ -14,12 +14,12 @@ function withImports(path: string): string[] {
 
 const launcherFiles = [...new Set(withImports('electron/cli/launch.js'))].sort();
 
-it('the npm package has the launcher and its imports', () => {
+it('the npm package includes the unbundled launcher script and every file that it imports', () => {
   const { files } = z.object({ files: z.array(z.string()) }).parse(JSON.parse(read('package.json')));
   expect(files.filter((file) => file.startsWith('electron/')).sort()).toEqual(launcherFiles);
 });
 
-it('the desktop packages have the launcher and its imports', () => {
+it('the desktop packages include the unbundled launcher script and every file that it imports', () => {
   const resource = z.object({ from: z.string(), filter: z.array(z.string()).default([]) });
   const { extraResources } = z.object({ extraResources: z.array(resource) }).parse(parse(read('electron-builder.yml')));
   const files = extraResources.find(({ from }) => from === 'electron')?.filter.map((file) => `electron/${file}`);

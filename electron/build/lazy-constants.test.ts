@@ -30,14 +30,14 @@ async function run(main: string, contract = ''): Promise<unknown[]> {
   return logged;
 }
 
-it("the lazy-constants plugin evaluates a contract's constant once, at its first use", async () => {
+it('the bundler plugin for lazy constants evaluates a constant of the API contract modules only once, at its first use', async () => {
   const contract = "/* … */ const inner = log('inner'); export const a: object = { inner }, unused = log('unused');";
   const main =
     "import { c as b } from './contract/again.ts'; log('start'); log(b === b); log({ b }); ((b) => log(b))(7);";
   expect(await run(main, contract)).toEqual(['start', 'inner', true, { b: { inner: 2 } }, 7]);
 });
 
-it('outside the contracts, the lazy-constants plugin defers only schemas', async () => {
+it('outside the API contract modules, the bundler plugin for lazy constants defers only the construction of validation schemas', async () => {
   expect(await run("const aSchema = log('schema'); const b = log('other'); log(aSchema);")).toEqual([
     'other',
     'schema',
@@ -45,13 +45,13 @@ it('outside the contracts, the lazy-constants plugin defers only schemas', async
   ]);
 });
 
-it("the lazy-constants plugin loads Node's built-in modules at their first use", async () => {
+it("the bundler plugin for lazy constants loads Node's built-in modules only at their first use", async () => {
   const main = `import { basename as base } from 'node:path'; import tls from 'node:tls'; import util from 'node:util';
     log('start'); log(base('a/b') || tls); log(util.format('%d', 1));`;
   expect(await run(main)).toEqual(['start', 'node:path', 'b', 'node:util', '1']);
 });
 
-it('the lazy-constants plugin fails the build if a constant is used through a namespace import', async () => {
+it('the bundler plugin for lazy constants fails the build if a deferred constant is used through a namespace import', async () => {
   await expect(run("import * as all from './contract/a.ts'; log(all.a);", 'export const a = [];')).rejects.toThrow(
     'no matching export',
   );

@@ -27,6 +27,6 @@ it.for([
 });
 
 it.for(['', 'kv', 'kv gte k', 'auth status', 'node status', 'help kv get', 'status of orders', 'drill run status'])(
-  '"%s" cannot use the fast start, and loads all commands',
+  'the command line "%s" cannot start faster by loading one command alone, and loads all commands',
   (line) => expect(createUsualProgram(line.split(' '), '0', {})).toBeNull(),
 );

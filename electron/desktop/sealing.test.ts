@@ -8,16 +8,16 @@ const keyringWith = (mark: string, isAvailable = true): Keyring => ({
   decryptStringAsync: async (sealed) => ({ result: sealed.toString().slice(mark.length), shouldReEncrypt: false }),
 });
 
-it("secrets are sealed and opened with a keyring that has only Electron's async calls", async () => {
+it("the desktop application encrypts and decrypts secrets with a system keyring that offers only Electron's async calls", async () => {
   const sealing = await secretCipherOf(keyringWith('v11'), { usesSecretService: true });
   expect(await sealing?.open(await sealing.seal('secret'))).toBe('secret');
 });
 
-it('a v10 keyring is refused on Linux, where it means a fixed key, but accepted elsewhere', async () => {
+it("Chromium's v10 encryption of secrets is refused on Linux, where it means a hard-coded key, but accepted elsewhere", async () => {
   expect(await secretCipherOf(keyringWith('v10'), { usesSecretService: true })).toBeNull();
   expect(await secretCipherOf(keyringWith('v10'), { usesSecretService: false })).not.toBeNull();
 });
 
-it('an unavailable keyring is not used to seal secrets', async () => {
+it('the desktop application does not encrypt secrets with a system keyring that is unavailable', async () => {
   expect(await secretCipherOf(keyringWith('v11', false), { usesSecretService: false })).toBeNull();
 });

@@ -13,7 +13,7 @@ async function offeredTitles(example: Example, more: Partial<ClusterStatus> = {}
   return (await changes.offers({ clusterId: status.cluster.clusterId })).map(({ title }) => title);
 }
 
-it("the list of offered changes fits each node's state, and ends with destroying the cluster", async () => {
+it("the operations offered to the user for a cluster match each node's state, and end with destroying the cluster", async () => {
   expect(await offeredTitles({ voters: 3, change: { 2: stopped } })).toEqual([
     'Restart node-1',
     'Stop node-1',
@@ -31,12 +31,12 @@ it("the list of offered changes fits each node's state, and ends with destroying
   ]);
 });
 
-it('the list of offered changes has cluster-wide changes before those of single nodes', async () => {
+it('the operations offered to the user list cluster-wide ones before those for single nodes', async () => {
   const offered = await offeredTitles({ voters: 3, partition: [[1], [2, 3]], change: { 2: stopped, 3: stopped } });
   expect(offered.slice(0, 2)).toEqual(['Heal everything on orders', 'Start node-2 and node-3']);
 });
 
-it('the only change offered for a cluster that needs an upgrade is to destroy it', async () => {
+it('the only operation offered for a cluster whose release is too old to manage is to destroy it', async () => {
   const upgrade = upgradeNeedFor('orders', '0.6.0-abc', null);
   expect(await offeredTitles({ voters: 3 }, { upgrade })).toEqual(['Destroy orders and its data']);
 });

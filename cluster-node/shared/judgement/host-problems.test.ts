@@ -17,14 +17,14 @@ const worst = (reasons: readonly HostProblem[]) => reasons.map(({ level }) => le
 const nothing = { found: [], unknown: null };
 const bare: HardwareReadings = { temperatures: nothing, memory: nothing, raids: nothing };
 
-it('disk space is a warning from 85 % and inodes from 90 %, and both are bad from 97 %', () => {
+it("a host's used disk space is a warning from 85 % and its used inodes from 90 %, and both are rated bad from 97 %", () => {
   const disk = { mountPoint: '/', totalBytes: 100, freeBytes: 100, inodesTotal: 100, inodesFree: 100 };
   const levels = ['ok', 'warn', 'warn', 'bad'];
   expect([16, 15, 4, 3].map((freeBytes) => worst(diskSpaceProblems({ ...disk, freeBytes })))).toEqual(levels);
   expect([11, 10, 4, 3].map((inodesFree) => worst(diskSpaceProblems({ ...disk, inodesFree })))).toEqual(levels);
 });
 
-it('the used ratio is unknown for an unknown or empty total, and otherwise between 0 and 1', () => {
+it("the used share of a host's resource is unknown if a reading is missing or the total is 0, and otherwise lies between 0 and 1", () => {
   expect([usedRatioOf(null, 1), usedRatioOf(1, null), usedRatioOf(0, 0)]).toEqual([null, null, null]);
   expect([usedRatioOf(4, 1), usedRatioOf(4, 5), usedRatioOf(4, -1)]).toEqual([0.75, 0, 1]);
 });
@@ -39,7 +39,7 @@ it.each<[Found<'raids'>, string, string?]>([
   [{ working: 1, action: 'resync' }, 'bad', '1 of 2 disks are working; resync.'],
   [{ working: 1, action: 'recovery' }, 'warn', '1 of 2 disks are working; recovery.'],
   [{ working: 1, action: 'recovery', progressRatio: 0.5 }, 'warn', '1 of 2 disks are working; recovery, 50 % done.'],
-])('a RAID array with %j has the level %s', (change, level, text) => {
+])('a RAID array whose status differs from a healthy one by %j has the health level %s', (change, level, text) => {
   const raid = { name: 'md0', level: 'raid1', isActive: true, disks: 2, working: 2, action: null, progressRatio: null };
   const reasons = raidProblems({ ...bare, raids: { ...nothing, found: [{ ...raid, ...change }] } });
   expect([worst(reasons), reasons[0]?.text]).toEqual([level, text]);
@@ -54,13 +54,13 @@ it.each<[Found<'memory'>, string, string?]>([
     'bad',
     'Replace the memory module (A1).',
   ],
-])('a memory controller with %j has the level %s', (change, level, nextStep) => {
+])('a memory controller with the ECC error counts %j has the health level %s', (change, level, nextStep) => {
   const found = [{ name: 'mc0', corrected: 0, uncorrected: 0, modules: [], ...change }];
   const reasons = memoryErrorProblems({ ...bare, memory: { ...nothing, found } });
   expect([worst(reasons), reasons[0]?.nextStep]).toEqual([level, nextStep]);
 });
 
-it('a sensor gives a warning from 10 degrees below its critical temperature, if it has one', () => {
+it("a host's temperature sensor causes a warning from 10 degrees below its critical temperature, if it has one", () => {
   const levelAt = (celsius: number, criticalCelsius: number | null = 90) =>
     worst(
       temperatureProblems({
@@ -77,11 +77,11 @@ it('a sensor gives a warning from 10 degrees below its critical temperature, if 
   ]);
 });
 
-it('unknown hardware readings give no problem', () => {
+it('hardware readings that a host cannot provide cause no health problem', () => {
   expect([raidProblems(null), memoryErrorProblems(null), temperatureProblems(null)]).toEqual([[], [], []]);
 });
 
-it('each bad part of a host becomes one health problem', () => {
+it('each unhealthy component of a host is reported as one health problem', () => {
   const reason = (level: HostProblem['level'], subject: string, text: string) => ({
     level,
     subject,
@@ -107,7 +107,10 @@ it.each([
   ['one busy second', 1, 0.3, []],
   ['a load that has ended', 0.5, 8, []],
   ['a lasting load', 1, 4, ['100 % of it is in use.']],
-])('without pressure figures, only a lasting CPU load is reported: %s', (_, cpuRatio, load1, texts) => {
-  const pressure = { cpu: null, memory: null, io: null };
-  expect(cpuProblems({ cpuRatio, load1, cpuCount: 8, pressure }).map(({ text }) => text)).toEqual(texts);
-});
+])(
+  'on a host without Linux pressure stall figures, high CPU use is a problem only if it lasts: %s',
+  (_, cpuRatio, load1, texts) => {
+    const pressure = { cpu: null, memory: null, io: null };
+    expect(cpuProblems({ cpuRatio, load1, cpuCount: 8, pressure }).map(({ text }) => text)).toEqual(texts);
+  },
+);

@@ -241,7 +241,7 @@ const examples: Record<HealthConditionName, [Node[], string, Partial<HealthEvide
   clientRevoked: [[lockedOut('revoked')], 'ok Fine.'],
 };
 
-it.each(healthConditionNames)('the condition %s is detected, with its headline and severity', (condition) => {
+it.each(healthConditionNames)('the health check detects %s, with its headline and severity', (condition) => {
   const [nodes, said, also] = examples[condition];
   expect(conditionsOf(nodes, also)).toContain(condition);
   expect(say(nodes, also)).toBe(said);

@@ -3,7 +3,7 @@ import { tenselessOccurrence } from './condition.ts';
 import { RecurrenceTracker } from './recurrence.ts';
 import { healthProblemOf } from './health-problem.ts';
 
-test('a recurring problem does not include episodes from before a long pause', () => {
+test('a health problem that keeps recurring is not dated back to an occurrence before a long quiet period', () => {
   const trouble = healthProblemOf(
     'nodeSilent',
     { id: 'n', name: 'node-1', clusterId: 'c', hostId: 'h' },
@@ -23,17 +23,20 @@ test.each([
   ['ddd???', [['slowDisk', 6]]],
   ['d?????', [[undefined, 5]]],
   ['dldldl', []],
-])('episodes without a cause join those of a known cause, unless they recur alone: %s', (episodes, expected) => {
-  const node = { id: 'n', name: 'node-1', clusterId: 'c', hostId: 'h' };
-  const trouble = healthProblemOf('nodeSilent', node, tenselessOccurrence('Silent.'));
-  const recurrences = new RecurrenceTracker();
-  const seen = Array.from({ length: 60 }, (_, second) => {
-    const letter = episodes[Math.floor(second / 10)];
-    const cause = letter !== '?' && ({ causeName: letter === 'd' ? 'slowDisk' : 'linkCut' } as const);
-    return recurrences.take(second % 10 >= 6 ? [{ ...trouble, ...cause }] : [], second * 1000, 10_000);
-  });
-  expect(seen.at(-1)?.map((one) => [one.trouble.causeName, one.spells.length])).toEqual(expected);
-});
+])(
+  'occurrences of a health problem without a known cause are counted under a known cause, unless they recur often enough alone: %s',
+  (episodes, expected) => {
+    const node = { id: 'n', name: 'node-1', clusterId: 'c', hostId: 'h' };
+    const trouble = healthProblemOf('nodeSilent', node, tenselessOccurrence('Silent.'));
+    const recurrences = new RecurrenceTracker();
+    const seen = Array.from({ length: 60 }, (_, second) => {
+      const letter = episodes[Math.floor(second / 10)];
+      const cause = letter !== '?' && ({ causeName: letter === 'd' ? 'slowDisk' : 'linkCut' } as const);
+      return recurrences.take(second % 10 >= 6 ? [{ ...trouble, ...cause }] : [], second * 1000, 10_000);
+    });
+    expect(seen.at(-1)?.map((one) => [one.trouble.causeName, one.spells.length])).toEqual(expected);
+  },
+);
 
 test.each([
   [undefined, undefined, 200, []],
@@ -41,7 +44,7 @@ test.each([
   [undefined, 'linkCut', 200, []],
   ['paused', 'paused', 200, [10]],
   [undefined, undefined, 72, [10]],
-] as const)('series join across a pause only by cause: %s, then %s from second %i', (first, next, nextAt, expected) => {
+] as const)('bursts of a health problem merge only by cause: %s, %s at second %i', (first, next, nextAt, expected) => {
   const node = { id: 'n', name: 'node-1', clusterId: 'c', hostId: 'h' };
   const trouble = healthProblemOf('nodeCutOff', node, tenselessOccurrence('Not counted.'));
   const recurrences = new RecurrenceTracker();

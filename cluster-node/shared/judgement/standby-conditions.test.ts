@@ -4,7 +4,7 @@ import { closeStandby } from '../contract/calls/sample-under-test.ts';
 import { healthProblemsOf } from './health-problem.ts';
 import { conditionsOf, type Node, say, serving, verdictOn } from './verdict-under-test.ts';
 
-it('a replaced cluster is an outage only if its successor is destroyed, or silent at every node', () => {
+it("a cluster whose standby has taken over counts as an outage only if that standby was destroyed, or none of the cluster's nodes hears from it", () => {
   const silent = serving({ freeze: 'replaced', successorSilentMs: 60_000 });
   const called = serving({ freeze: 'replaced', successorSilentMs: 500 });
   const detached = serving({ freeze: 'replaced' });
@@ -16,7 +16,7 @@ it('a replaced cluster is an outage only if its successor is destroyed, or silen
   expect([isOrphan([detached]), isOrphan([silent], 'serves')]).toEqual([false, false]);
 });
 
-it('a replaced cluster that accepts writes is reported, unless its successor was destroyed', () => {
+it('a cluster that still accepts writes after its standby has taken over is a health problem, unless that standby was destroyed', () => {
   const replacedBy = (state: 'serves' | 'unknown' | 'destroyed') => ({ successor: { name: 'second', state } });
   for (const state of ['serves', 'unknown'] as const)
     expect(say([{}, {}, {}], replacedBy(state))).toBe('warn Replaced by second, but still accepts writes.');
@@ -27,11 +27,11 @@ it('a replaced cluster that accepts writes is reported, unless its successor was
   expect(say([{}, {}, {}], { successor: { name: 'second', state: 'serves', keepsFrozen: true } })).toBe('ok Fine.');
 });
 
-it('a successor without a quorum is not reported as one of two sides that accept writes', () => {
+it('a promoted standby cluster without a quorum raises no split-brain warning, even if the cluster that it replaced accepts writes', () => {
   expect(conditionsOf(['stopped'], { replaced: { writable: ['first'] } })).not.toContain('bothSidesWritable');
 });
 
-it('a successor without clients is an outage only after 30 s, and only if no node knows of a client', () => {
+it('a promoted standby cluster that no client has reached counts as an outage only after 30 s, and only if all its running nodes still await clients', () => {
   const waiting = (clientsAwaitedMs?: number) =>
     serving({ standby: { ...closeStandby, stage: 'released', clientsAwaitedMs } });
   expect(say([waiting(29_999), waiting(29_999), waiting(29_999)])).toBe('ok Fine.');

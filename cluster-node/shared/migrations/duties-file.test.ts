@@ -10,11 +10,11 @@ function fileWith(bundle: { ca: string; moreCa?: string }) {
 }
 const whole = fileWith({ ca: one.repeat(6) });
 
-it('a large CA bundle in the duties file reads back unchanged', () => {
+it("a large CA bundle reads back unchanged from a node's file of alert, backup and standby settings", () => {
   expect(parseDuties(serializeDuties(whole))).toEqual(whole);
 });
 
-it('a CA bundle that 0.7.0 has split in the duties file is joined again', () => {
+it("a CA bundle that release 0.7.0 split into two fields of a node's settings file is joined again when the file is read", () => {
   const split = { formatVersion: 1, ...fileWith({ ca: one.repeat(2), moreCa: one.repeat(4) }) };
   expect(parseDuties(JSON.stringify(split))).toEqual(whole);
 });

@@ -3,7 +3,7 @@ import { LogEntryIndex } from './entry-index.ts';
 
 const at = (offset: number) => ({ segment: offset + 1, offset });
 
-test("the index keeps a slot's record of the highest ballot, then the later one, until the slot is decided", () => {
+test("the log index points to a slot's record with the highest ballot, the later one on a tie, and ignores new records once the slot is decided", () => {
   const index = new LogEntryIndex();
   index.accepted(1, 20, at(8));
   index.accepted(1, 20, at(16));
@@ -16,7 +16,7 @@ test("the index keeps a slot's record of the highest ballot, then the later one,
   expect(index.find(1)).toEqual(at(40));
 });
 
-test.for([2, 1e12])('deciding up to slot %i drops the ballots up to it from the index', (upTo) => {
+test.for([2, 1e12])("deciding up to slot %i drops those slots' ballots from the log index", (upTo) => {
   const index = new LogEntryIndex();
   const slots = [1, upTo, upTo + 1];
   for (const slot of slots) index.accepted(slot, 10, at(8));
@@ -25,7 +25,7 @@ test.for([2, 1e12])('deciding up to slot %i drops the ballots up to it from the 
   expect([index.decidedUpTo, ...slots.map((slot) => index.undecidedBallot(slot))]).toEqual([upTo, 0, 0, 10]);
 });
 
-test('forgetting and trimming slots in the index affect no other slot, across chunks', () => {
+test('removing or trimming slots from the log index affects no other slot, even at the boundaries of its 4096-slot chunks', () => {
   const index = new LogEntryIndex();
   const slots = [1, 4095, 4096, 4097, 4098, 8191, 8192];
   for (const slot of slots) index.accepted(slot, 10, at(slot));

@@ -12,7 +12,7 @@ import { byteViewOf, readLogRecordHeader, writeLogRecordHeader, putSafeInteger, 
 
 const LARGE = 2 ** 40;
 
-test('a history is stored in the bytes that release 0.4.0 writes', () => {
+test('a fixed sequence of log writes, trims and restarts produces exactly the same bytes on disk as in release 0.4.0', () => {
   const log = new LogUnderTest();
   const history = new History(randomFrom(1));
   for (let step = 1; step <= 200; step++) {
@@ -27,7 +27,7 @@ test('a history is stored in the bytes that release 0.4.0 writes', () => {
   );
 });
 
-test('a header reads back, but not with a changed byte, a missing byte or another salt', () => {
+test("a log record's header reads back, but is rejected with a changed byte, a missing byte or another checksum salt", () => {
   const numbers = { number: LARGE + 1, syncedUpTo: LARGE, slot: LARGE + 2, ballot: LARGE + 3 };
   const header = { kind: 'accepted', payloadBytes: 1, segment: 2, offset: 8, digest: 4, life: 5, ...numbers } as const;
   const frame = byteViewOf(new Uint8Array(72));
@@ -45,7 +45,7 @@ test('a header reads back, but not with a changed byte, a missing byte or anothe
     expect(readLogRecordHeader(byteViewOf(frame.bytes.with(at, ~(frame.bytes[at] as number))), 8, 7)).toBeNull();
 });
 
-test('a head record reads back unchanged', () => {
+test('the bookkeeping record that heads a batch of log records decodes to what was encoded', () => {
   const votes = [1, 2].map((at) => ({ number: LARGE + at, slot: at, ballot: LARGE - at, digest: 10 + at }));
   const head = { baseSlot: 3, keptFrom: 4, acceptedUpTo: 5, coversFrom: LARGE, firstSegment: 6, votes };
   const frame = byteViewOf(new Uint8Array(8 + batchHeadRecordBytes(2)));
@@ -53,7 +53,7 @@ test('a head record reads back unchanged', () => {
   expect(readBatchHeadRecord(frame, 8)).toEqual(head);
 });
 
-test('the sync mark is the higher of its intact copies', () => {
+test('the file that marks how far the log is synced reads as the higher of its two copies, ignoring a damaged one', () => {
   const file = Buffer.concat([encodeSyncMark(5, 7), encodeSyncMark(9, 7)]);
   expect(decodeSyncMark(file, 7)).toEqual({ upTo: 9, slot: 1 });
   expect(decodeSyncMark(file.subarray(0, 4116), 7)?.upTo).toBe(9);
@@ -69,18 +69,21 @@ test.for([
     write: (bytes: Buffer, value: number, at: number) => putSafeInteger(byteViewOf(bytes), at, value),
     read: (bytes: Buffer, at: number) => safeIntegerAt(byteViewOf(bytes), at),
   },
-])('integers are little-endian, unsigned and safe (%#)', ({ write, read }) => {
-  const bytes = Buffer.alloc(16);
-  for (const value of [0, 2 ** 32 - 1, 2 ** 32, Number.MAX_SAFE_INTEGER]) {
-    write(bytes, value, 8);
-    expect([bytes.readBigUInt64LE(8), read(bytes, 8)]).toEqual([BigInt(value), value]);
-  }
-  for (const value of [-1, 0.5, 2 ** 53]) expect(() => write(bytes, value, 8)).toThrow('not a safe');
-  bytes.writeBigUInt64LE(2n ** 53n);
-  expect(read(bytes, 0)).toBeNaN();
-});
+])(
+  "integers in the log format are little-endian, unsigned, and within JavaScript's safe range (%#)",
+  ({ write, read }) => {
+    const bytes = Buffer.alloc(16);
+    for (const value of [0, 2 ** 32 - 1, 2 ** 32, Number.MAX_SAFE_INTEGER]) {
+      write(bytes, value, 8);
+      expect([bytes.readBigUInt64LE(8), read(bytes, 8)]).toEqual([BigInt(value), value]);
+    }
+    for (const value of [-1, 0.5, 2 ** 53]) expect(() => write(bytes, value, 8)).toThrow('not a safe');
+    bytes.writeBigUInt64LE(2n ** 53n);
+    expect(read(bytes, 0)).toBeNaN();
+  },
+);
 
-test('only the exact name of a segment counts as one', () => {
+test('a file counts as a log segment only if its name has exactly the segment name format', () => {
   const name = '0000000000000012.log';
   expect([name, `x${name}`, `${name}.bak`, '12.log', '9999999999999999.log'].map(parseLogSegmentNumber)).toEqual([
     12,
@@ -96,7 +99,7 @@ test.for([
   [400, 3],
   [101, 3],
   [401, 0],
-] as const)('of ten batch buffers of %i bytes, %i are used again', ([bytes, reused]) => {
+] as const)('of ten returned log write buffers of %i bytes, the pool reuses %i', ([bytes, reused]) => {
   const memory = new BatchBufferPool(100);
   const takeTen = () => Array.from({ length: 10 }, () => memory.take(bytes));
   const first = takeTen();
@@ -104,7 +107,7 @@ test.for([
   expect(new Set([...first, ...takeTen()].map(({ buffer }) => buffer)).size).toBe(20 - reused);
 });
 
-test('a record fits a batch if a decided record still has room in both the buffer and the segment', () => {
+test('a log record fits a write batch only if it leaves room for a "decided up to" record in both the buffer and the segment', () => {
   const batch = new WriteBatch({
     memory: new Uint8Array(200),
     segment: 1,

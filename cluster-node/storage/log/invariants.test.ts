@@ -18,7 +18,7 @@ test.for<[string, (log: LogUnderTest) => void]>([
     ({ planner }) => planner.done({ kind: 'remove', lane: 'log', files: [] }),
   ],
   ['the segment in use is never removed', ({ planner }) => planner.dropBefore(2, 1)],
-])('a caller cannot break the rule that %s, and the files stay unchanged', ([invariant, misuse]) => {
+])('the log throws and changes no file if a caller breaks the rule that %s', ([invariant, misuse]) => {
   for (const isRestarted of [false, true]) {
     const log = new LogUnderTest();
     log.append({ kind: 'promised', ballot: 2049 });
@@ -45,12 +45,12 @@ test.for<[Partial<PlannedWriteBatch>, string]>([
   [{ segment: 3 }, 'a batch is written at the end of the log'],
   [{ segment: 1, origin: 0 }, 'a batch is written at the end of the log'],
   [{ endOffset: 4104 }, 'a batch fits its segment'],
-])('a batch with %o breaks the rule that %s', ([wrong, invariant]) => {
+])('a log write with %o is caught breaking the invariant that %s', ([wrong, invariant]) => {
   invariants().onWrite(batch);
   expect(() => invariants().onWrite({ ...batch, ...wrong })).toThrow(violation(invariant));
 });
 
-test('the segment in use cannot be created again', () => {
+test('creating the log segment file that is already in use violates an invariant', () => {
   invariants().onCreate(3);
   expect(() => invariants().onCreate(2)).toThrow(violation('a segment with records is never zeroed'));
 });

@@ -36,7 +36,7 @@ test('a log that was stopped cleanly is recovered whole, across segments', () =>
   }
 });
 
-test('repeated crashes with torn writes lose no acknowledged record', () => {
+test('repeated crashes with torn writes lose no acknowledged log record', () => {
   for (let seed = 1; seed <= 60; seed++) {
     const { log, history, random } = grow(seed, 20);
     for (let life = 0; life < 6; life++) {
@@ -63,7 +63,7 @@ test('repeated crashes with torn writes lose no acknowledged record', () => {
   }
 });
 
-test('damage to synced records is never silent: it is reported as faulty slots or as amnesia', () => {
+test('damage to synced log records is never silent: recovery reports corrupt slots, or that the node may have forgotten its votes', () => {
   const verdicts = { sound: 0, faulty: 0, amnesiac: 0 };
   for (let seed = 1; seed <= 400; seed++) {
     const { log, random } = grow(seed, 60 + (seed % 50));
@@ -83,7 +83,7 @@ test('damage to synced records is never silent: it is reported as faulty slots o
   expect(verdicts.amnesiac).toBeLessThan(120);
 });
 
-test('a start that skips sealed segments recovers every vote, and later finds the same damage as a full scan', () => {
+test('a start that skips old, fully decided log segments recovers every Paxos vote, and later finds the same damage as a full scan', () => {
   const seen = { skipped: 0, damaged: 0, refused: 0 };
   for (let seed = 1; seed <= 200; seed++) {
     const { log, random } = grow(seed, 120);
@@ -143,7 +143,7 @@ function damage(log: LogUnderTest, random: (below: number) => number): void {
   }
 }
 
-test('faulty slots that are rewritten are intact after the next start', () => {
+test('corrupt log slots that are rewritten are intact after the next start', () => {
   const { log } = grow(7, 80);
   log.stop();
   const place = log.index.find(log.decidedUpTo) as { segment: number; offset: number };
@@ -164,7 +164,7 @@ test('faulty slots that are rewritten are intact after the next start', () => {
   expectNothingForgotten(log, second);
 });
 
-test('trimming removes whole segments, keeps every vote, and survives a crash at any point', () => {
+test('trimming the log removes whole segments, keeps every Paxos vote, and survives a crash at any point', () => {
   for (let seed = 1; seed <= 40; seed++) {
     const { log, history, random } = grow(seed, 150);
     log.stop();
@@ -202,7 +202,7 @@ test("installing a peer's snapshot advances the log past the slots that it lacks
   expect(recovered.index.firstSlot).toBe(100_001);
 });
 
-test('recovery reports amnesia if the last segment is missing or zeroed', () => {
+test('log recovery reports that the node may have forgotten its Paxos votes if the last segment is missing or zeroed', () => {
   const { log } = grow(5, 80);
   log.stop();
   const last = log.recover().position.segment;
@@ -216,7 +216,7 @@ test('recovery reports amnesia if the last segment is missing or zeroed', () => 
   expect(log.recover().amnesia).toBeNull();
 });
 
-test('the mark is written again if its file was replaced during the write', () => {
+test('the marker of how far the log is synced is written again if its file was replaced during the write', () => {
   const { log } = grow(1, 20);
   log.stop();
   const older = { file: log.files.get(SYNC_MARK_FILE)?.slice() as Uint8Array, upTo: log.planner.syncedUpTo };

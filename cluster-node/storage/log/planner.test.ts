@@ -16,7 +16,7 @@ function withSegments(count: number): LogUnderTest {
 const next = (log: LogUnderTest, lane: DiskCommandLane) => log.planner.next(lane) as DiskCommand;
 
 test.for([1, 2, 3, 4, 5, 6])(
-  'however log and side writes interleave, the files hold what the planner reports (seed %i)',
+  "however log appends and housekeeping writes interleave, the files hold what the log's write planner reports (seed %i)",
   (seed) => {
     const random = randomFrom(seed);
     const log = new LogUnderTest();
@@ -51,7 +51,7 @@ test.for([1, 2, 3, 4, 5, 6])(
   },
 );
 
-test('records wait for a flush, share one write, and are durable only when it is done', () => {
+test('appended log records wait for a flush, share one disk write, and count as durable only when that write is done', () => {
   const log = new LogUnderTest();
   const { planner } = log;
   planner.flush();
@@ -70,7 +70,7 @@ test('records wait for a flush, share one write, and are durable only when it is
   }
 });
 
-test('confirming synced records writes one head record, and alternates between the two copies of the sync mark', () => {
+test('confirming that the log is synced appends only one bookkeeping record, and updates the two copies in the sync marker file in turn', () => {
   const log = new LogUnderTest();
   log.append({ kind: 'promised', ballot: 10 });
   log.run();
@@ -87,7 +87,7 @@ test('confirming synced records writes one head record, and alternates between t
   expect([log.planner.next('side'), log.planner.next('log'), log.planner.syncedUpTo]).toEqual([null, null, 3]);
 });
 
-test('a mark in flight does not count if its file is replaced', () => {
+test("a write in flight to the log's sync marker file does not count as done if that file is replaced meanwhile", () => {
   const log = withSegments(1);
   log.append({ kind: 'decided', upTo: 1 });
   log.run();
@@ -97,7 +97,7 @@ test('a mark in flight does not count if its file is replaced', () => {
   expect(log.planner.needsSyncRecord).toBe(true);
 });
 
-test('the next segment is prepared early, and a batch waits until it exists', () => {
+test('the next log segment file is created ahead of need, and a batch of records for it waits until it exists', () => {
   const log = new LogUnderTest();
   log.append(accepted(1, 10, 'x'.repeat(1500)));
   log.run();
@@ -117,7 +117,7 @@ test('the next segment is prepared early, and a batch waits until it exists', ()
   expect([log.planner.waitsForSegment, log.planner.segmentFiles]).toEqual([false, { first: 1, written: 2, ready: 3 }]);
 });
 
-test('a value of any size up to the limit leaves room for a decided record', () => {
+test('a log value of any size up to the limit leaves room in its segment for the record that marks it decided, and a larger value is refused', () => {
   for (let bytes = 7500; bytes <= 7920; bytes += 7) {
     const log = new LogUnderTest();
     log.append(accepted(1, 10, 'a'));
@@ -130,7 +130,7 @@ test('a value of any size up to the limit leaves room for a decided record', () 
   expect(() => new LogUnderTest().append(accepted(1, 10, 'x'.repeat(7953)))).toThrow('fits no segment');
 });
 
-test('a value that does not match its digest, and a batch size near that of a segment, are refused', () => {
+test('the log refuses a value that does not match its checksum, and a write batch size that is too large for the segment size', () => {
   expect(() => new LogUnderTest().append({ kind: 'accepted', entry: { ...entry(1, 10, 'a'), digest: 1 } })).toThrow(
     'digest',
   );
@@ -143,7 +143,7 @@ test.for([
   [2, 9, 3],
   [4, 5, 4],
 ] as const)(
-  'a snapshot of slot %i that keeps slots from %i keeps segments from %i, also after a restart',
+  'after a snapshot of slot %i, trimming the log below slot %i keeps the segments from number %i on, also after a restart',
   ([snapshotSlot, keepFrom, first]) => {
     for (const isRestarted of [false, true]) {
       const log = withSegments(4);
@@ -162,7 +162,7 @@ test.for([
 );
 
 test.for([{ kind: 'promised', ballot: 99 } as const, accepted(2, 99, 'b')])(
-  'head records preserve the ballot of a $kind record whose segment was removed',
+  'the log still recovers the ballot of a $kind record after the segment with that record was deleted',
   (record) => {
     const log = withSegments(1);
     log.append(record);

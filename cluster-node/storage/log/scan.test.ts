@@ -90,7 +90,7 @@ test.for<[string, number[], Record<number, number | null>, number]>([
   ['a head between intact votes', [8], {}, 3],
   ['a value and its copy in the next head', [10, 13], { 2: null, 3: null, 5: null }, 1],
   ['a value and its copy, before newer values', [6, -8], { 2: null }, 1],
-])('losing %s makes exactly the affected slots faulty', ([, damaged, ballots, decidedUpTo]) => {
+])('log recovery after losing %s marks exactly the affected slots as corrupt', ([, damaged, ballots, decidedUpTo]) => {
   const { log, flip } = written(STORY);
   flip(...damaged);
   const faulty = Object.entries(ballots).map(([slot, ballot]) => ({ slot: Number(slot), ballot }));
@@ -103,7 +103,7 @@ test.for<[string, number[], Record<number, number | null>, number]>([
   for (const { slot, ballot } of found.accepted) expect(found.index.undecidedBallot(slot)).toBe(ballot);
 });
 
-test('after an unexplained loss, only slots that were decided before it are known', () => {
+test('if log recovery cannot tell what a lost record held, it trusts only the slots that were decided before that record', () => {
   const { log, flip } = written(STORY);
   flip(10, -13, -18);
   expect(log.recover()).toMatchObject({
@@ -113,7 +113,7 @@ test('after an unexplained loss, only slots that were decided before it are know
   });
 });
 
-test('a decided slot without a record is faulty, unless a snapshot covers it', () => {
+test('log recovery marks a decided slot without a record as corrupt, unless a snapshot covers it', () => {
   const { log, flip } = written([[accepted(1, 10, 'a'), accepted(4, 10, 'd'), decided(3)]]);
   flip(-2);
   expect(log.recover().faulty.map(({ slot }) => slot)).toEqual([1, 2, 3]);
@@ -131,7 +131,7 @@ test.for<[string, string, number, (story: ReturnType<typeof written>) => unknown
   ['bitRot', '72 bytes changed', 4, ({ flip }) => flip(4)],
   ['lostWrite', '72 bytes are zero', 4, ({ bytesOf }) => bytesOf(4).fill(0)],
   ['misdirectedWrite', '64 bytes hold a record', 7, ({ bytesOf }) => bytesOf(7).set(bytesOf(12))],
-])('%s is reported with its place: %s', ([kind, text, recordNumber, damage]) => {
+])('log damage of the kind %s is reported with its file and offset: %s', ([kind, text, recordNumber, damage]) => {
   const story = written(STORY);
   damage(story);
   const place = {
@@ -144,7 +144,7 @@ test.for<[string, string, number, (story: ReturnType<typeof written>) => unknown
   expect(logDamageAlarms(damages)).toEqual([{ kind: 'logDamaged', text: expect.stringContaining(text) }]);
 });
 
-test.for([15, -15])('a torn tail is dropped from its first damaged record (%i), and raises no alarm', (spot) => {
+test.for([15, -15])('log recovery drops a torn tail from its first damaged record (%i), with no alarm', (spot) => {
   const { log, flip, at } = written(STORY, { isStopped: false });
   flip(spot);
   const { offset } = at(15);
@@ -161,7 +161,7 @@ test.for([15, -15])('a torn tail is dropped from its first damaged record (%i), 
   expect(logDamageAlarms(found.damages)).toEqual([]);
 });
 
-test('a later batch proves that a record was synced, without the mark and even from a wrong place', () => {
+test('log recovery takes a later write, even a misplaced one, as proof that a damaged record had been synced, and needs no sync marker for that', () => {
   const { log, flip, at, bytesOf, file } = written(STORY, { isStopped: false });
   flip(10, 12);
   expect(log.recover()).toMatchObject({ promised: 30, faulty: [{ slot: 3, ballot: 20 }] });
@@ -170,7 +170,7 @@ test('a later batch proves that a record was synced, without the mark and even f
   expect(log.recover().amnesia).toContain('record 12 was on disk once');
 });
 
-test('the first head record after a crash repeats the last votes before it', () => {
+test('the first log write after a crash repeats the last promises and acceptances, so their ballots survive damage to the original records', () => {
   const { log, flip } = written(STORY, { isStopped: false });
   expect(log.recover().position.votes.map(({ number }) => number)).toEqual([14, 15, 16, 17]);
   log.restart(log.recover());
@@ -179,7 +179,7 @@ test('the first head record after a crash repeats the last votes before it', () 
   expect(log.recover()).toMatchObject({ promised: 30, faulty: [{ slot: 6, ballot: 20 }] });
 });
 
-test('a dropped record does not come back if the disk loses the zeros over it', () => {
+test('a log record that recovery dropped as torn does not come back if the disk loses the zeros that were written over it', () => {
   const { log, flip, bytesOf } = written([[accepted(1, 10, 'a'), accepted(2, 10, 'b')]], { isStopped: false });
   const dropped = bytesOf(3).slice();
   flip(1);
@@ -190,7 +190,7 @@ test('a dropped record does not come back if the disk loses the zeros over it', 
   expect(log.recover().accepted).toEqual([entry(1, 20, 'A')]);
 });
 
-test('a segment that was dropped as a torn tail does not come back if its bytes reappear', () => {
+test('a log segment that recovery dropped as a torn tail does not come back if its bytes reappear', () => {
   const { log, file } = written([large(1), large(2)], { isStopped: false });
   const dropped = file(2).slice();
   file(2).fill(0, 0, 64);
@@ -208,7 +208,7 @@ test('a segment that was dropped as a torn tail does not come back if its bytes 
   expect(log.recover()).toMatchObject({ decidedUpTo: 1, accepted: [] });
 });
 
-test('damage at the edges of segments is reported once, with its kind', () => {
+test('damage at the start or end of a log segment is reported once, with its kind', () => {
   const damagesAfter = (damage: (story: ReturnType<typeof written>) => unknown) => {
     const story = written([1, 2, 3].map(large));
     damage(story);
@@ -240,13 +240,13 @@ test('damage at the edges of segments is reported once, with its kind', () => {
   ).toEqual([]);
 });
 
-test('garbage after the last record of a segment does not make the next segment a torn tail', () => {
+test('garbage after the last record of a log segment does not make recovery drop the next segment as a torn tail', () => {
   const { log, file } = written([1, 2].map(large), { isStopped: false });
   file(1).fill(1, 8000);
   expect(log.recover()).toMatchObject({ decidedUpTo: 2, damages: [{ kind: 'bitRot', recordNumber: null }] });
 });
 
-test('a start keeps a prepared segment only if it is complete, and removes trimmed segments', () => {
+test('log recovery keeps a preallocated segment file only if it is complete, and deletes segments that were already trimmed', () => {
   const { log, file } = written([1, 2, 3].map(large));
   const second = file(2);
   log.planner.trim({ snapshotSlot: 2, keepFrom: 3 });
@@ -264,7 +264,7 @@ test('a start keeps a prepared segment only if it is complete, and removes trimm
   });
 });
 
-test('a log without records begins in its first segment, and a log without segments is refused', () => {
+test('recovery of a log without records resumes in its first segment, and a log without any segment file is refused', () => {
   const log = new LogUnderTest();
   log.files.set(logSegmentPath(2), new Uint8Array(SEGMENT_BYTES));
   expect(log.recover()).toMatchObject({
@@ -276,7 +276,7 @@ test('a log without records begins in its first segment, and a log without segme
   expect(log.recover().amnesia).toBe('the log is gone');
 });
 
-test('only an intact record of the right kind and in its place is read as a head or an entry', () => {
+test("the log's record readers ignore a record that is damaged, of another kind than requested, or at the wrong position", () => {
   const { file, flip, salt, bytesOf } = written(STORY);
   file(1).set(bytesOf(5), 4000);
   flip(-18, -4);
@@ -286,7 +286,7 @@ test('only an intact record of the right kind and in its place is read as a head
   expect([2, 3, 4].map((number) => readLogEntry(bytesOf(number), 0, salt))).toEqual([null, entry(1, 10, 'a'), null]);
 });
 
-test('a value that changes while the log is being read stops the start', () => {
+test("a node's start fails if a value in its log changes on disk while recovery reads it", () => {
   const { log, file, flip } = written(STORY);
   const reads = [file(1).slice(), file(1)];
   flip(16);
@@ -295,20 +295,20 @@ test('a value that changes while the log is being read stops the start', () => {
   );
 });
 
-test('undecided entries are in slot order, whichever segments hold them', () => {
+test('log recovery returns undecided entries in slot order, whichever segments hold them', () => {
   const text = 'x'.repeat(5000);
   const { log } = written([[accepted(1, 10, text), accepted(3, 10, 'c'), accepted(2, 10, text)]]);
   expect(log.recover().accepted.map(({ slot }) => slot)).toEqual([1, 2, 3]);
 });
 
-test('a record whose number was already used is dropped as a torn tail', () => {
+test('log recovery drops a record whose sequence number was already used as a torn tail', () => {
   const { log, file } = written([[promised(10), promised(20)]], { isStopped: false });
   const other = written([[accepted(1, 5, 'x'.repeat(64)), accepted(2, 5, 'b')]]);
   file(1).set(other.bytesOf(3), other.at(3).offset);
   expect(log.recover()).toMatchObject({ promised: 20, accepted: [], damages: [{ kind: 'tornTail' }] });
 });
 
-test('a scan pauses once per 128 KiB', () => {
+test('scanning a log segment yields to its caller once per 128 KiB', () => {
   const memory = new Uint8Array(300_000);
   const batch = new WriteBatch({ memory, segment: 1, offset: 8, firstNumber: 1, life: 1, salt: 0 });
   while (batch.fits(64, Infinity)) batch.add('promised', { slot: 0, ballot: 1, payloadBytes: 0, digest: 0 });
@@ -317,7 +317,7 @@ test('a scan pauses once per 128 KiB', () => {
   ]).toHaveLength(2);
 });
 
-test('recovery ignores trimmed segments, but reports the oldest remaining segment if it is missing', () => {
+test('log recovery ignores trimmed segments, but reports it if the oldest segment that should remain is missing', () => {
   const { log } = written([1, 2, 3, 4].map(large));
   for (const snapshotSlot of [1, 2]) {
     log.planner.trim({ snapshotSlot, keepFrom: snapshotSlot + 1 });
@@ -330,7 +330,7 @@ test('recovery ignores trimmed segments, but reports the oldest remaining segmen
   expect(log.recover()).toMatchObject({ damages: [{ file: logSegmentPath(3) }], faulty: [{ slot: 3 }] });
 });
 
-test('the last record that the mark covers is damaged, not torn', () => {
+test('an unreadable last log record counts as damage, not as a torn write, if the sync marker says that it was synced', () => {
   const { log, flip } = written(STORY);
   flip(-18);
   expect(log.recover()).toMatchObject({ amnesia: null, damages: [{ kind: 'bitRot' }], droppedBytes: 0 });
@@ -338,7 +338,7 @@ test('the last record that the mark covers is damaged, not torn', () => {
   expect(log.recover().amnesia).toContain('record 18 was on disk once');
 });
 
-test('garbage after the last record is zeroed up to its last byte', () => {
+test("log recovery overwrites garbage after the last record with zeros, up to the garbage's last byte", () => {
   const { log, file } = written(STORY);
   file(1).fill(1, 8000, 8001);
   const { offset, zeroBytes } = log.recover().settle;
@@ -346,7 +346,7 @@ test('garbage after the last record is zeroed up to its last byte', () => {
 });
 
 test.for([[1], [2], [1, 2], [1, 3], [2, 3]])(
-  'undecided slots are faulty if their segments are missing or empty (%#)',
+  'log recovery marks undecided slots as corrupt if their segment files are missing or empty (%#)',
   (segments) => {
     for (const isDeleted of [true, false]) {
       const { log, file } = written([1, 2, 3, 4].map((slot) => large(slot).slice(0, 1)));
@@ -359,7 +359,7 @@ test.for([[1], [2], [1, 2], [1, 3], [2, 3]])(
   },
 );
 
-test('later heads still bound the accepted slots when the highest acceptance and its copy are lost', () => {
+test("log recovery still knows the highest accepted slot from later bookkeeping records if that slot's record and its copy are lost", () => {
   const { log, flip } = written([[accepted(2, 10, 'b')], [promised(20)]]);
   flip(2, 3);
   expect(log.recover().position.acceptedUpTo).toBe(2);

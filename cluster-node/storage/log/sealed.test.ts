@@ -18,7 +18,7 @@ const firstRead = (log: LogUnderTest, snapshotSlot: number) =>
   recoverUnsealedLog(...log.onDisk(), snapshotSlot)?.sealed.seal.segment ?? 1;
 const file = (log: LogUnderTest, segment: number) => log.files.get(logSegmentPath(segment)) as Uint8Array;
 
-test('only segments that are both decided and in the snapshot are skipped', () => {
+test("a node's start skips reading only the log segments whose slots are all decided and covered by the snapshot", () => {
   const log = fiveSegments();
   log.files = new Map([...log.files].reverse());
   expect([0, 1, 2, 3, 4].map((slot) => firstRead(log, slot))).toEqual([1, 2, 3, 4, 1]);
@@ -39,7 +39,7 @@ test.for<[string, number, (log: LogUnderTest) => unknown]>([
   ['a missing second segment', 1, (log) => log.files.delete(logSegmentPath(2))],
   ['harmless damage in the unsealed part', 1, (log) => file(log, 4).fill(1, 8000)],
   ['a lost end', 1, (log) => file(log, 5).fill(0, 5264)],
-])('with %s, a start reads from segment %i', ([, segment, damage]) => {
+])("with %s, a node's start reads its log from segment %i on", ([, segment, damage]) => {
   const log = fiveSegments();
   damage(log);
   expect(firstRead(log, 3)).toBe(segment);

@@ -12,7 +12,7 @@ vi.mock('../starting/with-engine.ts', async (real) => ({
     work({ audit: { list: () => [] }, fleet: { get: () => ({ clusters, fromMemory: ['c-1'] }) } }),
 }));
 
-it('`audit` names the clusters whose hosts have not answered, even if no entry matches', async () => {
+it('the `audit` command names the clusters whose hosts have not answered, even if no audit log entry matches the query', async () => {
   await createCliProgram('0', {}).parseAsync(['--state', tmpdir(), 'audit', '--search', 'x'], { from: 'user' });
   expect(vi.mocked(printNote).mock.calls).toEqual([[expect.stringContaining('No host of users has answered')]]);
 });

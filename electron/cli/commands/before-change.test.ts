@@ -76,13 +76,13 @@ it.for([
   [[{ kind: 'interruption', text: 'Writes stop.' }], 'Apply this change, although writes will stop?'],
   [[{ kind: 'outage', text: 'Writes stop.' }], 'Apply this change, although writes will stop?'],
   [[], 'Apply this change?'],
-] as const)('configure --apply with the risks %j asks "%s"', async ([risks, question]) => {
+] as const)('`cluster configure --apply` with the risks %j prompts with "%s"', async ([risks, question]) => {
   vi.spyOn(client.changes, 'preview').mockReturnValueOnce({ ...plan, risks });
   await give('cluster configure orders --quota 2GiB --apply');
   expect(screen).toContain(question);
 });
 
-it('a refused `cluster recover` adds no next step to the advice in its refusal', async () => {
+it('a refused `cluster recover` prints only the advice in its error message, without an extra "next step" line', async () => {
   const refused = { ...previews.clusterRecover, refusals: ['There is nothing to recover.'] };
   vi.spyOn(client.changes, 'preview').mockReturnValueOnce(refused);
   await expect(give('cluster recover orders --yes')).rejects.toMatchObject({
@@ -90,7 +90,7 @@ it('a refused `cluster recover` adds no next step to the advice in its refusal',
   });
 });
 
-it('`cluster apply` offers the final checks if an interrupted apply has changed every host', async () => {
+it('`cluster apply` offers to run only the final checks if an interrupted earlier run has already changed every host', async () => {
   vi.spyOn(client.changes, 'preview').mockReturnValueOnce({ ...plan, changes: 0, hosts: [] });
   vi.spyOn(client.fleet, 'get').mockReturnValue({ clusters: [{ ...cluster, lifecycle: 'incomplete' }], hosts: [] });
   await give('cluster apply orders').finally(() => vi.restoreAllMocks());
@@ -116,12 +116,12 @@ it.for([
   expect(screen).toEqual([loss, 'started', 'Done.']);
 });
 
-it('the preview of `cluster recover` begins with the writes that will be lost', async () => {
+it('the preview of `cluster recover` begins with the client writes that the recovery will lose', async () => {
   await give('cluster recover orders');
   expect(screen[0]).toBe('Lost: 2 writes');
 });
 
-it("a call that no node answers prints one summary and a next step, not each node's error", async () => {
+it("a command whose request no node answers prints one summary and a next step, not each node's error", async () => {
   const refuse = () => Promise.reject(new EtcdCallError('notSent', 'ECONNREFUSED'));
   vi.spyOn(EtcdClient, 'openChannel').mockReturnValue({ unary: refuse, stream: vi.fn(), close: () => {} });
   const nodes = { cluster: 'orders', routes: [{ member: { name: 'node-1' } } as MemberRoute] };
@@ -132,7 +132,7 @@ it("a call that no node answers prints one summary and a next step, not each nod
   expect(failure.message).toContain('node-1: ECONNREFUSED');
 });
 
-it('after `cluster replace-node`, only the notes that still apply are printed', async () => {
+it('a finished `cluster replace-node` prints only those notes from its steps that are still true afterwards', async () => {
   await give('cluster replace-node orders node-1 db4 --yes');
   expect(screen).toEqual(['started', 'Done.', 'note: There is no systemd.']);
 });

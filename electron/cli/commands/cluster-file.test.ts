@@ -30,12 +30,12 @@ async function addBesideAnother(answer: () => Promise<unknown>) {
   return { removed, givenPassword };
 }
 
-it('a failed cluster file apply removes its new host, but not one that another command added', async () => {
+it("if applying a cluster's YAML file fails, the host that it registered is removed again, but not one that another command registered meanwhile", async () => {
   const fail = () => Promise.reject(new Error('unreachable'));
   expect(await addBesideAnother(fail)).toEqual({ removed: ['ours'], givenPassword: [] });
 });
 
-it('a cluster file apply gives the sudo password only to the host that it added', async () => {
+it("applying a cluster's YAML file uses the sudo password only for the host that it registered itself", async () => {
   const succeed = () => Promise.resolve({ waiting: [] });
   expect(await addBesideAnother(succeed)).toEqual({ removed: [], givenPassword: ['ours'] });
 });

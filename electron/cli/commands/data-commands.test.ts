@@ -72,7 +72,7 @@ function valueNow(): string {
   return Buffer.from(keys.versions.value(keys.latest(Buffer.from('limits')))).toString();
 }
 
-it('`kv find --deleted` says that its search ends at the last compaction', async () => {
+it('`kv find --deleted` says that it can find deleted keys only back to the last compaction', async () => {
   expect(await failureOf('kv find --deleted')).toBeNull();
   expect(vi.mocked(print).mock.calls.flat(2)).toContain('No matching key was deleted since the last compaction.');
 });
@@ -95,11 +95,14 @@ it.each([
   ['lease show 7', true],
   ['kv restore limits --yes', false],
   ['lease revoke 7 --yes', false],
-])('without a majority, `%s` suggests --as-known-by only if it is a read', async (command, isOffered) => {
-  node.failure = new NodeUnavailableError('noLeader', false);
-  const failure = await failureOf(command);
-  expect([failure?.kind, failure?.nextStep.includes('--as-known-by')]).toEqual(['noAnswer', isOffered]);
-});
+])(
+  'without a quorum, `%s` suggests a stale read with --as-known-by only if it is a read',
+  async (command, isOffered) => {
+    node.failure = new NodeUnavailableError('noLeader', false);
+    const failure = await failureOf(command);
+    expect([failure?.kind, failure?.nextStep.includes('--as-known-by')]).toEqual(['noAnswer', isOffered]);
+  },
+);
 
 it('an interrupted `kv export` leaves no file behind', async () => {
   beforeAnswer = () => joined.pressCtrlC();
@@ -136,14 +139,14 @@ async function recordMistake(): Promise<void> {
   node.nowUnixMs = Date.now;
 }
 
-it('--at reads a key as it was at that time, and fails for a time before the history', async () => {
+it('a read with --at returns a key as it was at that time, and fails for a time before the oldest stored revision', async () => {
   await recordMistake();
   await failureOf('kv get limits --at 2m --json');
   expect(vi.mocked(printJson).mock.lastCall).toMatchObject([{ found: { value: btoa('fine') } }]);
   expect(await failureOf('kv list --at 1h')).toMatchObject({ kind: 'noSuchRevision' });
 });
 
-it('`kv undo` without --yes only previews, and suggests a command that keeps later writes', async () => {
+it('`kv undo` without --yes only previews, and suggests a command that will not revert writes made after the preview', async () => {
   await recordMistake();
   const advised = await advisedBy('kv undo lim --to 2m');
   expect([advised, valueNow()]).toEqual([expect.stringMatching(/--to 20\S+Z --seen 5 --yes$/), 'worse']);
@@ -152,7 +155,7 @@ it('`kv undo` without --yes only previews, and suggests a command that keeps lat
   expect(valueNow()).toBe('later');
 });
 
-it('`kv undo` ignores --yes if its relative time reaches back before an earlier undo', async () => {
+it('`kv undo` ignores --yes and suggests an absolute time if a relative one such as "30s" reaches back before an earlier undo', async () => {
   await recordMistake();
   expect([await failureOf('kv undo lim --to 2m --yes'), valueNow()]).toEqual([null, 'fine']);
   vi.spyOn(deps.audit, 'during').mockReturnValue([{ kind: 'keysUndo', title: 'Undo' } as AuditEntry]);
@@ -162,7 +165,7 @@ it('`kv undo` ignores --yes if its relative time reaches back before an earlier 
   ]);
 });
 
-it("`kv undo --help` warns against repeating a relative time, in the manual's words", () => {
+it('`kv undo --help` warns against running the command again with a relative time, in the same words as the manual', () => {
   let help = '';
   const program = createCliProgram('0', { writeOut: (text) => (help += text) });
   const below = ({ commands }: typeof program, name: string) => commands.find((one) => one.name() === name) ?? program;
@@ -184,7 +187,7 @@ it('an interrupted `kv undo` prints working commands to continue it and to rever
   expect([await failureOf(`${back} --yes`), valueNow()]).toEqual([null, 'bad']);
 });
 
-it('`kv undo` is refused if every key was written again later', async () => {
+it('`kv undo` is refused if every key that it would revert has been written again since', async () => {
   expect([(await failureOf('kv undo --revision 2 --yes'))?.kind, valueNow()]).toEqual(['refused', 'bad']);
 });
 

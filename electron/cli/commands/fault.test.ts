@@ -26,7 +26,7 @@ it.each(faultKinds)('injecting the fault %s refuses each option that does not ap
     );
 });
 
-it('the fault table shows the end time of a healed fault, and the deadline of an active fault', () => {
+it('the table of injected faults shows when a removed fault ended, and when an active fault will expire', () => {
   const fault = { faultId: 'f-1', title: 'node-1 (kill)', injectedAtUnixMs: 0, healsAtUnixMs: 60_000 } as FaultView;
   const lines = renderLines(
     faultTable([

@@ -13,7 +13,7 @@ const catalogue = {
   ],
 };
 
-it('a history query asks each host or node only for the metrics that it has', () => {
+it('a query of the metrics history asks each host or node only for the metrics that it has', () => {
   expect(seriesKeysOf(catalogue, ['db1'], null).keys).toEqual(['h-1/cpuRatio', 'h-1/stealRatio']);
   expect(seriesKeysOf(catalogue, ['db1', 'n-1'], ['cpuRatio', 'fsyncP99Ms']).keys).toEqual([
     'h-1/cpuRatio',
@@ -21,7 +21,7 @@ it('a history query asks each host or node only for the metrics that it has', ()
   ]);
 });
 
-it('a history query refuses a misspelt metric or subject, and lists the known names', () => {
+it('a query of the metrics history refuses a misspelt metric, host or node, and lists the known names', () => {
   expect(() => seriesKeysOf(catalogue, ['db1'], ['cpuRatio', 'steal'])).toThrow(
     'no metric "steal" for db1. Available metrics: cpuRatio, stealRatio.',
   );
@@ -29,14 +29,14 @@ it('a history query refuses a misspelt metric or subject, and lists the known na
   expect(() => seriesKeysOf(catalogue, ['db2'], null)).toThrow('Available: db1, node-1.');
 });
 
-it("a history query for a host omits a node's metric, and says so", () => {
+it("a query of a host's metrics history omits a metric that only nodes have, and says so", () => {
   expect(seriesKeysOf(catalogue, ['db1'], ['cpuRatio', 'fsyncP99Ms'])).toEqual({
     keys: ['h-1/cpuRatio'],
     leftOut: 'there is no metric "fsyncP99Ms" for db1',
   });
 });
 
-it('a history export warns about each cluster whose records it cannot read', async () => {
+it('an export of the metrics history warns about each cluster whose recorded metrics it cannot read', async () => {
   const notices = await historyGapNotices(
     {
       catalogue: async () => ({
@@ -50,7 +50,7 @@ it('a history export warns about each cluster whose records it cannot read', asy
   expect(notices).toEqual(['users: Unreadable.']);
 });
 
-it('a history query for a reused node name includes the former node only while it was a member', () => {
+it("a query of the metrics history for a reused node name includes the name's former node only for the time when it was a member", () => {
   const node = { kind: 'node', name: 'node-3' };
   const reused = {
     metrics: [{ kind: 'node', metric: 'keys', unit: 'count', help: '' }],

@@ -20,7 +20,7 @@ function shown(itemsByHost: readonly HostCheckResult[][], links: readonly LinkCh
   return text.replaceAll('npm run synod --', 'synod');
 }
 
-it('the host check report passes hosts with warnings, and merges the same advice for all hosts', () => {
+it("the report of the hosts' preflight check passes hosts that have only warnings, and prints advice that they share once", () => {
   const items = [item('login', 'pass'), item('drive', 'unknown'), item('clock', 'warn', { fix })];
   expect(
     shown([items, items, items]),
@@ -34,7 +34,7 @@ To fix "clock": synod host check db1 db2 db3 --fix clock
 1 check passed on every host.`);
 });
 
-it('the host check report begins with the blocking failure and its next step', () => {
+it("the report of the hosts' preflight check begins with the failure that blocks installation, and how to fix it", () => {
   const hosts = [
     [item('clock', 'warn'), item('firewall', 'pass')],
     [item('clock', 'pass'), item('firewall', 'fail', { fix })],
@@ -50,7 +50,7 @@ warn     clock     db1    bad clock. Mend the clock.
 0 checks passed on every host.`);
 });
 
-it('the host check report counts a broken connection between hosts as a failure', () => {
+it("the report of the hosts' preflight check counts a broken connection between two hosts as a failure", () => {
   const link = { ...item('path', 'fail'), fromHostId: 'h1', toHostId: 'h2', port: 2380, roundTripMs: null };
   expect(shown([[], []], [link])).toMatch(/^Do not go on: the check "connection to port 2380" failed on db1→db2\./);
 });

@@ -34,7 +34,7 @@ it('an incident report has the title, duration, cause and advice in its first fi
   }
 });
 
-it('the report of an open incident without an explanation points to `cluster status`', () => {
+it('the report of an ongoing incident without an explanation suggests running `cluster status`', () => {
   const remedies = [{ kind: 'showStatus', cluster: 'orders' }] as const;
   expect(shown({ incident: { ...incident, endedAtUnixMs: null }, remedies }).slice(1)).toEqual([
     expect.stringMatching(/ and has been open for 30 s\.$/),

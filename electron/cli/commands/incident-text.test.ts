@@ -3,7 +3,7 @@ import { explainIncident } from '../../engine/incidents/causes/explain.ts';
 import { at, calmDown, end, facts, node, suffer } from '../../engine/incidents/causes/records-under-test.ts';
 import { incidentDetails, incidentSummary } from './incident-text.ts';
 
-test('an incident summary with several causes fits 80x24, and only the details list ruled-out causes', () => {
+test('an incident summary with several causes fits an 80x24 terminal, and only the detailed report lists the causes that were ruled out', () => {
   calmDown();
   suffer([1, 2], { commitP99Ms: 2000, fsyncP50Ms: 1900, longestSyncMs: 1950, diskUsedRatio: 0.9, deniedCalls: 5 });
   end(3, 'killed');
@@ -14,7 +14,7 @@ test('an incident summary with several causes fits 80x24, and only the details l
   expect(JSON.stringify(incidentDetails(explainIncident(facts)))).toContain('Ruled out');
 });
 
-test('an incident summary says so if it has no room for its list of unknowns', () => {
+test('an incident summary says so if it has no room to list what could not be determined', () => {
   calmDown();
   end(3, 'killed');
   const lastLine = (count: number) =>
@@ -38,7 +38,7 @@ test('an incident summary says so if its period has several incidents', () => {
   expect(summary(1, 20, 50)).not.toContain('incidents');
 });
 
-test('the hint for an unreadable flight record names its node and cluster', () => {
+test("an incident report's hint about a node's unreadable diagnostic recording names the node and its cluster", () => {
   calmDown();
   Object.assign(node(2), { samples: [], problem: 'EACCES', remedies: [{ kind: 'showLog' }] });
   expect(incidentSummary(explainIncident(facts)).join()).toContain('node log node-2 --cluster orders');
@@ -76,14 +76,14 @@ test.each([
 test.each([
   [61, true],
   [37, false],
-])('a second disk that fills after the incident and stays full until second %i gets advice: %s', (until, isAdvised) => {
+])('an incident summary advises freeing a second disk that fills later, until second %i: %s', (until, isAdvised) => {
   calmDown();
   suffer([1], { isDiskFull: 1, commitP99Ms: 2000 });
   for (const sample of node(2).samples.slice(35, until)) sample.isDiskFull = 1;
   expect(incidentSummary(explainIncident(facts)).join().includes('some space on db2')).toBe(isAdvised);
 });
 
-test('an incident summary shows a metric that moved even if the advice fills the screen', () => {
+test('an incident summary still lists a metric that changed during the incident, even if its advice alone fills the screen', () => {
   calmDown();
   suffer([1], { commitP99Ms: 2000, fsyncP50Ms: 1900 });
   const explanation = explainIncident(facts);
@@ -91,7 +91,7 @@ test('an incident summary shows a metric that moved even if the advice fills the
   expect(incidentSummary({ ...explanation, causes })).toContain('Metrics that moved');
 });
 
-test('an incident summary prefers a second cause to repeats of the first, and names omitted findings', () => {
+test('an incident summary that lacks room shows a second cause rather than repeats of the first, and names the observations that it omits', () => {
   calmDown();
   end(3, 'killed');
   const explanation = explainIncident(facts);
@@ -121,7 +121,7 @@ test('an incident summary puts a node that is still stopped before an earlier sl
   expect(JSON.stringify(incidentDetails(explainIncident(facts)))).toContain('Main effect lasted');
 });
 
-test("an incident's details start with the unknowns only if no cause is known", () => {
+test('a detailed incident report starts with what could not be determined only if no cause is known', () => {
   calmDown();
   end(3, 'killed');
   const explanation = { ...explainIncident(facts), notKnown: ['db1 is off.'] };

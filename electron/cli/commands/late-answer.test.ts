@@ -51,7 +51,7 @@ it.for(['destroy', 'abandon'])('`cluster %s` runs with the consent from before i
   expect(JSON.stringify([now.asked, vi.mocked(addNotes).mock.calls])).toContain('Mind.');
 });
 
-it("a refused `cluster abandon` does not print the preview's warnings", async () => {
+it('a `cluster abandon` that is refused prints none of the warnings from its preview', async () => {
   now.refusals = ['It has served.'];
   await expect(give('abandon')).rejects.toThrow('It has served.');
   expect(addNotes).not.toHaveBeenCalled();

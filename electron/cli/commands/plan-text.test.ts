@@ -14,7 +14,7 @@ const step = (kind: string, target: string, diff: string | null): HostPlan['step
   diff,
 });
 
-it("a plan's short form only counts many new files, and its full form shows their contents", () => {
+it('the short form of an installation plan gives only the number of new files if there are many, and the full form shows their contents', () => {
   const files = ['a', 'b', 'c', 'd'].map((name) => step('file', name, `+ content of ${name}`));
   const hosts = [{ hostId: 'h-1', host: 'db1', steps: [step('user', 'synod', null), ...files], hints: [] }];
   const plan = { name: 'orders', hash: 'abc', changes: 5, hosts, members: [], warnings: [], refusals: [], runs: [] };

@@ -22,7 +22,7 @@ function viewOf(change: Record<number, Change> = {}, certificatesExpireAtUnixMs 
 
 const shown = (view: ClusterView) => renderLines(linesOfReport(statusReport(view, [])));
 
-it('the status of a healthy cluster begins with the verdict, and only counts its suggestions', () => {
+it('`cluster status` for a healthy cluster begins with the overall health, and gives only the number of its suggestions for improvement', () => {
   const lines = shown(viewOf());
   expect(lines[0]).toMatch(/^orders: Ready for writes\. 3 of 3 nodes work/);
   expect(lines[2]).toMatch(/^node +host +role +lag +disk +version$/);
@@ -30,14 +30,14 @@ it('the status of a healthy cluster begins with the verdict, and only counts its
   expect(lines.join()).not.toMatch(/CA key|ballot/);
 });
 
-it('the status shows an overdue backup and a certificate that expires soon, each once', () => {
+it('`cluster status` shows an overdue backup and a certificate that expires soon, each once', () => {
   const text = shown(viewOf({ 1: { sample: failing } }, NOW + DAY_MS)).join('\n');
   expect(text.match(/The backup is overdue/g)).toHaveLength(1);
   expect(text.match(/Certificates expire on/g)).toHaveLength(1);
   expect(text).toMatch(/^next: Replace the certificates\.\n.*rotate-certificates orders$/m);
 });
 
-it('during an outage, the status has one next step and omits backups, keys and certificates', () => {
+it('during an outage, `cluster status` suggests one next step and omits its lines on backups, keys and certificates', () => {
   const view = viewOf({ 1: { sample: { ...alone, ...failing } }, 2: stopped, 3: stopped }, NOW + DAY_MS);
   expect(view.health.detail).toMatch(/Certificates expire/);
   expect(view.health.detail).toMatch(/overdue/);
@@ -47,7 +47,7 @@ it('during an outage, the status has one next step and omits backups, keys and c
   expect(lines.join()).not.toMatch(/backup|key|certificate|suggestion/i);
 });
 
-it('the status gives an unfinished change as the next step, and does not repeat it as a warning', () => {
+it('`cluster status` suggests completing an unfinished cluster change as the next step, and does not repeat that as a warning', () => {
   const observed = observedExample({ voters: 3 });
   const view = clusterView({ ...observed, cluster: { ...observed.cluster, lifecycle: 'incomplete' } });
   const reworded = { ...view, unfinished: [...view.unfinished.map((text) => `${text} Reworded.`), 'Another one.'] };
@@ -56,7 +56,7 @@ it('the status gives an unfinished change as the next step, and does not repeat 
   expect(lines.filter((line) => line.startsWith('warning:'))).toEqual(['warning: Another one.']);
 });
 
-it('the status suggests `cluster apply` once, however many warnings it resolves', () => {
+it('`cluster status` suggests `cluster apply` once, however many warnings that command would resolve', () => {
   const remedies = [{ kind: 'applyPlan', cluster: 'orders' }] as const;
   const cautions = (['dutiesMissing', 'drivesUnread', 'backupFolder'] as const).map((kind) => ({
     kind,

@@ -35,7 +35,7 @@ function plant(name: string, owner: unknown): string {
 
 const gone = { pid: 2 ** 22 + 1, startedAt: '1' };
 
-it("the demo's clean-up finds only private demo directories whose process has ended", async () => {
+it("the demo's clean-up selects only demo directories that are private to the user and whose process has ended", async () => {
   const mine = await createDemoFolder();
   const left = plant('left', gone);
   const own = await identifyProcess(process.pid);

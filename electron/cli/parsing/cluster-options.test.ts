@@ -6,7 +6,7 @@ import { UsageError } from '../printing/errors.ts';
 const fleet = { hosts: ['a', 'b', 'c'].map((name) => ({ hostId: `h-${name}`, name }) as HostView) };
 const foldersFor = (...dataDir: string[]) => clusterRequestOf(fleet, 'orders', { hosts: 'a,b', dataDir }).dataFolders;
 
-test("a host's own data directory overrides the default, in either order", () => {
+test('a --data-dir for one host overrides the --data-dir for all hosts, whichever is given first', () => {
   expect(foldersFor('a=/fast', '/slow')).toEqual({ 'h-a': '/fast', 'h-b': '/slow' });
   expect(foldersFor('/slow', 'a=/fast')).toEqual({ 'h-a': '/fast', 'h-b': '/slow' });
   expect(foldersFor('b=/fast')).toEqual({ 'h-b': '/fast' });
@@ -53,11 +53,14 @@ test.for<[NewClusterOptionValues, ...string[]]>([
     'replace-node orders node-1 a --peer-port 2380 --client-port 3379 --data-dir /fast',
     'replace-node orders node-2 b --peer-port 2380 --client-port 3379',
   ],
-])('create options that differ from an existing cluster get commands to change it: %j', ([given, ...commands]) => {
-  expect(commandsFor(given)).toEqual(commands);
-});
+])(
+  'repeating `cluster create` with other options suggests commands to change the cluster: %j',
+  ([given, ...commands]) => {
+    expect(commandsFor(given)).toEqual(commands);
+  },
+);
 
-test('create options that differ from an incomplete cluster also suggest `cluster destroy`', () => {
+test('repeating `cluster create` with other options for a half-created cluster also suggests `cluster destroy`', () => {
   const unfinished = { ...orders, lifecycle: 'incomplete' } as const;
   expect(commandsFor({ peerPort: 3380 }, unfinished)).toContain('destroy orders');
   expect(commandsFor({ hosts: 'a,b', ...ports }, unfinished)).toEqual([]);

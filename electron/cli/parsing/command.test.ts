@@ -2,7 +2,7 @@ import { Command } from 'commander';
 import { expect, expectTypeOf, it } from 'vitest';
 import { defineCommand } from './command.ts';
 
-it("a command's handler gets its arguments and options by name, with their declared types", async () => {
+it("a CLI command's handler gets its arguments and options by name, with their declared types", async () => {
   const program = new Command().option('--json');
   let seen: unknown;
   defineCommand('kv copy <key> [to] [more...]', {

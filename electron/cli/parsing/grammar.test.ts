@@ -21,7 +21,7 @@ async function parse(line: string): Promise<unknown[]> {
   return command.processedArgs;
 }
 
-it('every cluster argument may be omitted, or given as --cluster in any position', async () => {
+it("in every command, the cluster's name may be omitted, or given as --cluster in any position", async () => {
   const commands = allOf(program).filter(({ registeredArguments: [first] }) => first?.name() === 'cluster');
   expect(commands.length).toBeGreaterThan(30);
   // It declares both forms itself, since its option also filters the backups of a destination.
@@ -43,7 +43,7 @@ it.each([
   ['kv undo a --until 5m', 'unknown option'],
   ['kv diff a --since 5', 'unknown option'],
   ['--cluster c host remove db1', 'unknown option'],
-])('the parser refuses "%s"', (line, reason) => expect(parse(line)).rejects.toThrow(reason));
+])('the CLI refuses "%s"', (line, reason) => expect(parse(line)).rejects.toThrow(reason));
 
 it('every command keeps its own name, and accepts the usual aliases such as rm and ls', () => {
   const removals = ['delete', 'del', 'rm', 'remove'];
@@ -55,7 +55,7 @@ it('every command keeps its own name, and accepts the usual aliases such as rm a
   }
 });
 
-it('every command with a time range accepts --since and --until for --from and --to', () => {
+it('every command with a time range accepts --since and --until as aliases of --from and --to', () => {
   const names = allOf(program)
     .filter(({ options }) => options.some(({ flags }) => flags === '--from <time>'))
     .map(nameOf);
@@ -122,7 +122,7 @@ it.each(['kv put a -- -o', 'kv put a b --why -w', 'kv find --prefix a', 'status 
   (line) => expect(suggested(line)).toBeNull(),
 );
 
-it('each phrase in the table of equivalents suggests its synod command, which parses', async () => {
+it('each listed alternative wording of a command gets a "did you mean" suggestion of the real synod command, which parses', async () => {
   for (const [line, phrases] of Object.entries(equivalentCommands)) {
     for (const [objects = '', verbs = ''] of phrases.map((phrase) => phrase.split(' ')))
       for (const typed of objects.split('|').flatMap((one) => verbs.split('|').map((verb) => `${one} ${verb}`.trim())))
@@ -137,7 +137,7 @@ it('each phrase in the table of equivalents suggests its synod command, which pa
   }
 });
 
-it("an unknown subcommand suggests another group's command only if that does the same job", () => {
+it('for an unknown subcommand, the CLI suggests a command of another command group only if that does the same job', () => {
   const verbs = new Set(allOf(program).map((one) => one.name()));
   const strays = program.commands.flatMap((group) =>
     [...verbs]
@@ -167,7 +167,7 @@ it("an unknown subcommand suggests another group's command only if that does the
 });
 
 it.each(['cluster delete-user a', 'cluster delete-logs', 'delete my-cluster-key', 'host remove-label a'])(
-  'the suggestion for "%s" is not just to destroy a cluster or remove a host',
+  'the "did you mean" suggestion for "%s" is not just to destroy a cluster or remove a host',
   (line) => expect(suggested(line) ?? '').not.toMatch(/mean synod (cluster destroy|host remove HOST)\?/),
 );
 
@@ -178,7 +178,7 @@ it("a usage error is followed by the command's options and an example", async ()
   expect(printed).toMatch(/options: .*--rate.*\n {2}example: synod clients limit billing/);
 });
 
-it('every top-level command has a help group, and every example in the help parses', async () => {
+it('every top-level command is listed under a heading of the help, and every example in the help parses', async () => {
   expect(program.commands.filter((one) => one.helpGroup() === '').map(nameOf)).toEqual([]);
   expect(program.commands[0]?.name()).toBe('demo');
   expect(allOf(program).map(nameOf)).toEqual(expect.arrayContaining(Object.keys(commandExamples)));
@@ -203,7 +203,7 @@ it.for([
   expect(respelled(typed)).toBe(meant);
 });
 
-it('every cluster command has a help group, and the everyday commands come first', () => {
+it('every `cluster` subcommand is listed under a heading of the help, and the everyday ones come first', () => {
   const cluster = program.commands.find((one) => one.name() === 'cluster');
   expect(cluster?.commands.filter((one) => one.helpGroup() === '').map(nameOf)).toEqual([]);
   expect(cluster?.helpInformation()).toMatch(/\nEveryday use:\n {2}status /);

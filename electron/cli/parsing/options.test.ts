@@ -24,19 +24,19 @@ function parsed(line: readonly string[]) {
   return { ...command.opts(), said };
 }
 
-test('a repeated option takes its last value, with a warning', () => {
+test('a command-line option that is given twice takes its last value, with a warning', () => {
   expect(parsed(['--name', 'a', '--name=b'])).toEqual({
     name: 'b',
     said: ['warning: --name was given more than once. The last value is used.'],
   });
 });
 
-test('a list option may be repeated without a warning, and collects its values', () => {
+test('a command-line option that takes a list may be repeated without a warning, and collects its values', () => {
   const line = '--name a --link a --link b --hosts a,b --hosts c'.split(' ');
   expect(parsed(line)).toEqual({ name: 'a', link: ['a', 'b'], hosts: 'a,b,c', said: [] });
 });
 
-test("an option's empty value is refused, unless the option takes free text", () => {
+test('an empty value for a command-line option is refused, unless the option takes free text', () => {
   expect(() => parsed(['--name', ''])).toThrow(UsageError);
   expect(parsed(['--why', ''])).toEqual({ why: '', said: [] });
 });

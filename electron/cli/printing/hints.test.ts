@@ -12,22 +12,22 @@ import { formatRerunCommand, withActualCommandName } from './rerun-command.ts';
 
 const typed = ['cluster', 'backup', 'orders', '--to', 'my file'];
 
-it('the hint for an existing file repeats the typed command with --force', () => {
+it('the hint after an "output file exists" error repeats the typed command with --force', () => {
   expect(nextStepWithHints({ kind: 'fileExists', nextStep: 'Choose another name.' }, typed)).toBe(
     "Choose another name.\nTo replace a regular file: synod cluster backup orders --to 'my file' --force",
   );
 });
 
-it('the hint for an existing file does not suggest --force if it was already given', () => {
+it('the hint after an "output file exists" error does not suggest --force if it was already given', () => {
   const failure = { kind: 'fileExists', nextStep: 'Choose another name.' } as const;
   expect(nextStepWithHints(failure, [...typed, '--force'])).toBe('Choose another name.');
 });
 
-it('a failure without a remedy gets no hint', () => {
+it('the CLI suggests no command after an error that carries no known remedy', () => {
   expect(nextStepWithHints({ kind: 'busy', nextStep: 'Wait.' }, typed)).toBe('Wait.');
 });
 
-it('hints list each command once, keep --state, quote names and use placeholders for missing ones', () => {
+it('the commands suggested after an error appear once each, keep the --state option, quote names and use placeholders for unknown names', () => {
   const remedy: Remedy = { kind: 'replaceNode', cluster: 'orders', node: 'odd name' };
   const failure = { kind: 'unreachable' as const, nextStep: 'Replace it.', remedies: [remedy, remedy] };
   const nextStep = nextStepWithHints(failure, ['--state', 'dir', 'cluster', 'status']);
@@ -73,7 +73,7 @@ it.each(remedySchema.shape.kind.options)('the hint for the remedy %s is a comman
   for (const hint of hints) await parse(hint);
 });
 
-it("the test's parser rejects a hint with a missing argument or an unknown option", async () => {
+it('the helper that these tests use to check suggested commands rejects one with a missing argument or an unknown option', async () => {
   await expect(parse('To check them: synod host check')).rejects.toThrow(/missing required argument/);
   await expect(parse('To see it: synod node log node-1 --host db1')).rejects.toThrow(/unknown option/);
 });
@@ -95,7 +95,7 @@ it.each([
   'a\0b',
   ' a\n',
   'a'.repeat(300),
-])("a hint's command passes through a shell and still selects the client named %j", async (user) => {
+])('a suggested command survives shell parsing and still selects the client named %j', async (user) => {
   const who = { address: '10.0.0.7', certificate: null, user };
   for (const kind of ['limitClient', 'unlimitClient', 'revokeLeases'] as const)
     for (const client of [user, clientName(who)]) {
@@ -120,13 +120,13 @@ it.each([
     '--to 1970-01-01T00:00:00.000Z --seen 50 --by api --deletions cfg/',
   ],
   [{ prefix: '', sinceUnixMs: 0 }, '--to 1970-01-01T00:00:00.000Z --deletions PREFIX'],
-])('the hint to undo the deletion %j has the matching `kv undo` options', (which, options) => {
+])('the command suggested to undo the key deletion %j has the matching `kv undo` options', (which, options) => {
   expect(remedyHintsFor({ remedies: [{ kind: 'undoDeletion', cluster: 'c', ...which }] })).toEqual([
     `To undo it: synod kv undo --cluster c ${options}`,
   ]);
 });
 
-it("the hint to export an etcd's keys is an etcdctl command with quoted endpoints", () => {
+it('the command suggested for exporting the keys of an etcd cluster is an etcdctl command with quoted endpoints', () => {
   const remedies: Remedy[] = [{ kind: 'exportWrites', endpoints: ['http://[::1]:2379', 'http://b:2379'] }];
   expect(remedyHintsFor({ remedies }, [])).toEqual([
     "To export its keys, with your login for etcd: etcdctl --endpoints 'http://[::1]:2379,http://b:2379' get '' --prefix -w json > writes.json",

@@ -30,7 +30,7 @@ it.for([
   expect(await written(work)).toBe(expected);
 });
 
-it('output leaves non-Latin letters, joined emoji and backslashes unescaped', async () => {
+it('CLI output leaves non-Latin letters, joined emoji and backslashes unescaped', async () => {
   const text = 'Prüfung שלום 数据 👩\u200d💻 a\\x00';
   expect(await written(() => printNote(text))).toBe(`${text}\n`);
 });
@@ -41,7 +41,7 @@ it('JSON output escapes control characters and still parses to the same value', 
   expect(JSON.parse(json)).toEqual({ ok: true, why: FOREIGN });
 });
 
-it("a printed failure gives the next step before the host's stderr, and indents all of that stderr", async () => {
+it("a printed error gives the suggested next step before the remote host's stderr, and indents all of that stderr", async () => {
   const failure = {
     kind: 'commandFailed',
     message: 'No.',
@@ -60,13 +60,13 @@ it("a printed failure gives the next step before the host's stderr, and indents 
 `);
 });
 
-it('a raw value is written unchanged to a pipe, and escaped to a terminal', async () => {
+it("a key's raw value is written unchanged to a pipe, but with control characters escaped to a terminal", async () => {
   const value = Buffer.from('one\x1b[2J\ntwo');
   expect(await written(() => printRawData(value), { isTTY: false })).toBe('one\x1b[2J\ntwo');
   expect(await written(() => printRawData(value))).toBe('one\\x1b[2J\ntwo\n');
 });
 
-it('a full disk under stdout is reported in plain words, without an error code', async () => {
+it('if stdout is redirected to a full disk, the CLI says so in plain words, without an error code', async () => {
   const full = Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC', syscall: 'write' });
   const text = await written(() => {
     Object.assign(process.stdout, { on: (_: string, handle: (error: Error) => void) => handle(full) });

@@ -9,7 +9,7 @@ it.each([
   ['adds options before --', 'kv del -- -a --seen', { '--seen': '4' }, 'synod kv del --seen 4 -- -a --seen'],
   ['puts the state folder first', 'kv del a --state=x --yes', { '--yes': true }, 'synod --state=x kv del a --yes'],
   ['puts a state folder in two words first', 'kv del a --state x', { '--yes': true }, 'synod --state x kv del a --yes'],
-] as const)('the rerun command %s', (_name, typed, others, next) => {
+] as const)('the command line that the CLI suggests for a retry %s', (_name, typed, others, next) => {
   expect(formatRerunCommand(others, typed.split(' '))).toBe(next);
 });
 
@@ -17,17 +17,17 @@ it.each([
   ['kv put a hush', { '--seen': '4' }, 'repeat the same command with --seen 4'],
   ['--state x --json kv put a hush --seen 3', { '--seen': null }, 'repeat the same command without --seen'],
   ['alert --state=x add --webhook https://chat.example/hush', {}, 'repeat the same command'],
-] as const)('the rerun advice for "%s" does not repeat arguments that may be secret', (typed, others, next) => {
+] as const)('the advice to retry "%s" does not print arguments that may be secret', (typed, others, next) => {
   expect(formatRerunCommand(others, typed.split(' '))).toBe(next);
 });
 
-it('the rerun command quotes words for the shell', () => {
+it('the command line that the CLI suggests for a retry quotes its words for the shell', () => {
   expect(formatRerunCommand({ '--confirm': "it's" }, ['kv', 'del', 'a b'])).toBe(
     `synod kv del 'a b' --confirm 'it'\\''s'`,
   );
 });
 
-it('the rerun command omits an option that is set to null or false', () => {
+it('the command line that the CLI suggests for a retry omits an option that is overridden with null or false', () => {
   expect(formatRerunCommand({ '--seen': null }, ['kv', 'del', 'a', '--seen=3'])).toBe('synod kv del a');
   expect(formatRerunCommand({ '--seen': null, '--yes': false }, ['kv', 'del', '--seen', '3', '--yes', 'a'])).toBe(
     'synod kv del a',

@@ -16,13 +16,13 @@ const routesAt = (level: ClusterView['health']['level']) =>
     [],
   );
 
-it('the recovery hints offer to start nodes and to heal faults if writes have stopped', () => {
+it("if a cluster's writes have stopped, the CLI suggests commands to start its stopped nodes and to remove injected faults", () => {
   expect(routesAt('bad')).toEqual([
     'To start the node: synod node start node-1 --cluster orders',
     'To heal all faults: synod fault heal --cluster orders',
   ]);
 });
 
-it('there are no recovery hints for stopped nodes or injected faults while writes work', () => {
+it('while a cluster accepts writes, the CLI suggests no commands to start stopped nodes or remove injected faults', () => {
   expect(routesAt('warn')).toEqual([]);
 });

@@ -36,7 +36,7 @@ it.each([200, 80, 60, 50])('a table fits a terminal of %i columns', (columns) =>
   for (const line of table(headers, checks, columns).split('\n')) expect(line.length).toBeLessThanOrEqual(columns);
 });
 
-it('a table that cannot wrap first narrows its gaps, then moves the last column below its row', () => {
+it('a table that is too wide and cannot wrap its cells first narrows the gaps between columns, then moves the last column below its row', () => {
   const rows = [['orders', 3, 'orders.backup']];
   const names = ['cluster', 'revision', 'backup'];
   expect(table(names, rows, 30)).toBe('cluster revision backup\norders  3        orders.backup');
@@ -62,7 +62,7 @@ it.for([120, 80, 40])('a table fits a long Kubernetes key into %i columns withou
   }
 });
 
-it('a table counts two columns for a wide character', () => {
+it('a table counts a wide Unicode character as two terminal columns', () => {
   expect(table(['key', 'size'], [['東京都', 1]])).toBe('key     size\n東京都  1');
   expect(table(['key', 'size'], [['東京都千代田区', 1]], 12)).toBe('key     size\n東京都  1\n千代田\n区');
 });

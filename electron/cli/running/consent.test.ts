@@ -33,12 +33,15 @@ it.for<[ConsentRequest, ConsentOptions, string | null, RegExp]>([
   [{ show }, {}, null, /^OnlyShown.*--yes$/],
   [{ show }, { json: true }, 'yes', /^OnlyShown/],
   [{ show, lead: 'Nothing was adopted' }, {}, 'no', /^OnlyShown Nothing was adopted/],
-])('consent for %j with options %j and answer %s ends as %s', async ([matter, given, answer, expected]) => {
-  person.answer = answer;
-  expect((await requireConsent(given, matter).catch(describeError)) ?? 'runs').toMatch(expected);
-});
+])(
+  "the CLI's confirmation of %j with the options %j and the typed answer %s ends as %s",
+  async ([matter, given, answer, expected]) => {
+    person.answer = answer;
+    expect((await requireConsent(given, matter).catch(describeError)) ?? 'runs').toMatch(expected);
+  },
+);
 
-it('consent requires --yes instead of a prompt if the plan was redirected to a file', async () => {
+it('the CLI requires --yes instead of prompting for confirmation if the preview of the change was redirected to a file', async () => {
   Object.assign(person, { answer: 'yes', isStdoutRedirected: true });
   onTestFinished(() => void (person.isStdoutRedirected = false));
   await expect(requireConsent({}, { show, needsStdout: true })).rejects.toThrow(/--yes$/);
@@ -88,9 +91,12 @@ it.for<[ChangeKind, string, RiskOptions, string | null, RegExp]>([
   ['usersChange', 'lockout', { yes, refuseClients: true }, null, /^accepts lockout$/],
   ['certificatesRotate', 'lockout', { finish: true }, null, /^accepts lockout$/],
   ['certificatesRotate', 'lockout', { finish: true }, 'no', /^Declined/],
-])('%s with risks "%s", options %j and answer %s ends as %s', async ([kind, words, given, answer, expected]) => {
-  person.answer = answer;
-  const change = { kind, risks: words.split(' ').map(riskOf), show: PREVIEWED.has(kind) ? show : undefined };
-  const describeAccepted = (risks: Risk[]) => `accepts ${risks.map((risk) => risk.kind).join(' ')}`;
-  expect(await acceptRisks(given, change).then(describeAccepted, describeError)).toMatch(expected);
-});
+])(
+  'confirming the change %s with the risks "%s", the options %j and the typed answer %s ends as %s',
+  async ([kind, words, given, answer, expected]) => {
+    person.answer = answer;
+    const change = { kind, risks: words.split(' ').map(riskOf), show: PREVIEWED.has(kind) ? show : undefined };
+    const describeAccepted = (risks: Risk[]) => `accepts ${risks.map((risk) => risk.kind).join(' ')}`;
+    expect(await acceptRisks(given, change).then(describeAccepted, describeError)).toMatch(expected);
+  },
+);

@@ -5,7 +5,7 @@ import { interruptedFailureOf } from './follow.ts';
 it.each([
   ['aborted', null],
   ['commandFailed', 'gzip -dc'],
-])("after Ctrl-C, an operation's failure shows the host's command only if that failed: %s", (kind, command) => {
+])('after Ctrl-C, the error shows the command that ran on a host only if that command failed: %s', (kind, command) => {
   const operation = { title: 'Create orders', failure: { kind, message: 'It ended.', command: 'gzip -dc' } };
   const { failure } = interruptedFailureOf(operation as Operation, { during: '', goOn: 'synod cluster apply orders' });
   expect(failure.command).toBe(command);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { ClusterView, Failure, FaultView, HostView, NodeView } from '../../contract/model/model.ts';
 import { hasNodeReported, monitoringProblems } from './observed.ts';
 
-it('a monitoring problem on several hosts gets one next step, which names the cluster', () => {
+it('the CLI suggests one next step, which names the cluster, for a problem that prevents monitoring on several hosts', () => {
   const hosts = ['db1', 'db2'].map((hostId) => {
     const failure = {
       message: `${hostId}: the agent ended`,
@@ -20,7 +20,7 @@ it('a monitoring problem on several hosts gets one next step, which names the cl
   ]);
 });
 
-it('monitoring problems say why a host is unreachable, and omit hosts without nodes', () => {
+it("the CLI's list of hosts that it cannot monitor says why a host is unreachable, and omits hosts without nodes", () => {
   const reachability = { state: 'unreachable', failure: { message: 'no route', nextStep: 'Check the address.' } };
   const hosts = [
     { name: 'db1', nodeIds: ['n'], reachability },
@@ -29,7 +29,7 @@ it('monitoring problems say why a host is unreachable, and omit hosts without no
   expect(monitoringProblems({ hosts, clusters: [] })).toEqual(['  note: db1: no route.', '        Check the address.']);
 });
 
-it('a node counts as having reported only once the state of its faults is known', () => {
+it("the CLI waits for a node's first status until it also knows whether the faults injected into that node are active", () => {
   const node = { nodeId: 'n', observedAtUnixMs: 1, sample: { faults: [{ faultId: 'f' }] } } as NodeView;
   const silent = { ...node, sample: null };
   const known = (state: string, pausesNodes = false) =>

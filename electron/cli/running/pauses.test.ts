@@ -22,7 +22,7 @@ function pauseTwo(example: Example, given = {}) {
 it.each<[string, Example]>([
   ['2 are needed. To confirm', { voters: 3 }],
   ['node-3 does not respond', { voters: 7, change: { 3: { sample: false } } }],
-])('pausing two nodes pauses neither if the preview says "%s"', async (message, example) => {
+])('the CLI pauses neither of two nodes if the preview of pausing both says "%s"', async (message, example) => {
   const { run, done } = pauseTwo(example);
   await expect(done).rejects.toThrow(message);
   expect(run).not.toHaveBeenCalled();
@@ -36,7 +36,7 @@ it.for([
   [{}, true],
   [{ yes: true }, false],
   [{ json: true }, false],
-] as const)('with the options %j, a pause prints its steps: %s', async ([given, prints]) => {
+] as const)('with the options %j, pausing nodes prints the planned steps: %s', async ([given, prints]) => {
   vi.mocked(print).mockClear();
   await pauseTwo({ voters: 5 }, given).done;
   expect(JSON.stringify(vi.mocked(print).mock.calls).includes('1. host-2: set the fault to expire')).toBe(prints);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { remedyHintsFor } from '../printing/hints.ts';
 import { replaySourceOf, restoreTargetOf } from './restore-point.ts';
 
-test('a restore point is a past time, a revision or "latest"', () => {
+test('the target of a point-in-time restore may be a past time, a revision or "latest"', () => {
   expect(restoreTargetOf({ at: '2020-01-31T14:02:30.250Z' })).toEqual({ kind: 'time', atUnixMs: 1_580_479_350_250 });
   expect([restoreTargetOf({ at: 'Latest' }), restoreTargetOf({ revision: 7 }), restoreTargetOf({})]).toEqual([
     { kind: 'latest' },
@@ -23,7 +23,7 @@ test('a point-in-time restore reads from a backup destination or a cluster, but 
   expect(() => replaySourceOf(import.meta.filename, {})).toThrow('only one point in time');
 });
 
-test("a restore's hints use --revision in place of the --at time that was typed", () => {
+test('the commands suggested during a point-in-time restore use --revision in place of the --at time that was typed', () => {
   const command = {
     kind: 'restore',
     file: 'revision 9 of c-abcd1234',

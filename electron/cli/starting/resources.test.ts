@@ -6,7 +6,7 @@ import { executableName } from '../../engine/state/computer/programs.ts';
 import { currentPlatformArch } from '../../engine/state/computer/system.ts';
 import { loadEngineResources, NODEJS_BINARY_VARIABLE } from './resources.ts';
 
-it("the desktop application prefers its packaged Node, and then the one that started it, to the hosts' runtime", () => {
+it('the desktop application runs its packaged Node.js, or else the Node.js that launched it, rather than the Node.js build meant for hosts', () => {
   using root = mkdtempDisposableSync(join(tmpdir(), 'sy-resources-'));
   const write = (name: string, text = '') => {
     const path = join(root.path, name);

@@ -25,7 +25,7 @@ async function interruptible() {
   };
 }
 
-it('one Ctrl-C counts once even if the launcher forwards it late, and a second one exits', async () => {
+it('one Ctrl-C counts once even if the launcher process forwards the same signal late, and a second Ctrl-C exits the CLI', async () => {
   const { send, handleLauncherCtrlC, handle, stopListening } = await interruptible();
   send('SIGINT');
   stopListening();
@@ -51,7 +51,7 @@ it.each([
   expect(detachIfEngineShared.mock.calls).toEqual([[exitCode]]);
 });
 
-it('SIGTERM exits at once if no work has to be stopped', async () => {
+it('on SIGTERM, the CLI exits at once if it has no running work to stop', async () => {
   const { send, stopListening } = await interruptible();
   stopListening();
   send('SIGTERM');

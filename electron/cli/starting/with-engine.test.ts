@@ -12,7 +12,7 @@ it('a command that may write is refused if the state directory does not exist', 
   expect(existsSync(typo)).toBe(false);
 });
 
-it('the type of the read-only engine has no calls that write', () => {
+it('the TypeScript type of the API client for read-only commands has no methods that write', () => {
   type Client = Parameters<Parameters<typeof withReadOnlyEngine>[1]>[0];
   expectTypeOf<Client['cas']>().not.toHaveProperty('request');
   expectTypeOf<Client['drills']>().not.toHaveProperty('save');

@@ -32,7 +32,7 @@ it('the Electron download is retried at the next start if the user interrupted i
   expect(written.mock.calls.join().match(/Downloading|tomorrow/g)).toEqual(['Downloading', 'Downloading']);
 });
 
-it('a hung Electron download shows progress, offers the browser in 10 s, and is not retried at once', async () => {
+it('a hung download of Electron shows progress, offers the web browser instead within 10 s, and is not retried at once', async () => {
   const { folder, written } = setUp();
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance'] });
   writeFileSync(join(folder, 'install.js'), HANGING_INSTALLER);

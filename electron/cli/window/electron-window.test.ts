@@ -52,7 +52,7 @@ describe('the Electron process that a command starts', { timeout: 30_000 }, () =
     },
   );
 
-  it('may open its window long after the browser was offered', async () => {
+  it('may still open its window long after the user was offered the web browser instead', async () => {
     const window = await open(`${WAIT}; echo ${WINDOW_STATUS_LINES.drawn}`);
     await whenWaiting();
     vi.advanceTimersByTime(WINDOW_LATE_AFTER_MS);
@@ -110,7 +110,7 @@ it.each([
   expect(await openAppWindow('about:blank', () => {}).ended).toBe(obstacle);
 });
 
-it('a browser gets the sign-in link in a private temporary file, not in its arguments', async () => {
+it("a web browser gets the console's sign-in link through a private temporary file, not in its command-line arguments", async () => {
   const browser = join(folder, 'browser');
   const script = `cd ${folder}; echo "$@" >arguments; page=\${1#--app=file://}; cp -p "$page" page; echo "$page" >path`;
   writeFileSync(browser, `#!/bin/sh\n${script}\n`, { mode: 0o755 });

@@ -56,7 +56,7 @@ describe('a JSON diff', () => {
     expect(change).toEqual({ of: { sync: { is: { p50: 2, p99: 3, max: 9 } } } });
   });
 
-  it('stream yields complete values and skips repeated ones', async () => {
+  it('stream, once decoded, yields the whole original values and skips consecutive duplicates', async () => {
     async function* values() {
       yield* [[1], [1], [1, 2], [2]];
     }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { JsonOutline } from './json-outline.ts';
 
-it('finds the same outline wherever the text is split, and ignores what is in strings', () => {
+it("measuring a JSON text's depth and value count gives the same result wherever it is split into chunks, and ignores brackets in strings", () => {
   const text = JSON.stringify({ a: ['[,"\\', { bulk: [1, 2] }], bulk: [[[1, 2, 3]], '}'], 'b"': [1, 2] });
   for (let at = 0; at <= text.length; at++) {
     const outline = new JsonOutline(['bulk']);

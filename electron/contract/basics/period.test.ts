@@ -11,6 +11,6 @@ test.for([
   [-1, 1, 'ends in the future'],
   [-500, 0, 'is limited to the 400 days'],
   [-500, -420, 'is older than the 400 days'],
-] as const)('the notice for a period from day %i to day %i says: %s', ([from, to, words]) => {
+] as const)('the notice about a history query from day %i to day %i says: %s', ([from, to, words]) => {
   expect(historyRangeNotice({ fromUnixMs: day(from), toUnixMs: day(to) }, NOW) ?? 'no notice').toContain(words);
 });

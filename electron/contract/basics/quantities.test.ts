@@ -11,7 +11,7 @@ it.each([
   expect(texts.map((text) => parseDurationInput(text))).toEqual(texts.map(() => ms));
 });
 
-it("a number without a unit takes the caller's default unit, and is refused if there is none", () => {
+it("a duration or size typed without a unit takes the caller's default unit, and is refused if there is none", () => {
   expect(['30', '30.0', '3e1', '+30', '30s'].map((text) => parseDurationInput(text, { bare: 's' }))).toEqual(
     Array(5).fill(30_000),
   );
@@ -37,7 +37,7 @@ it.each([
   expect(parseDurationInput(text, { bare: 's' })).toEqual({ kind, message: expect.stringContaining(cause) });
 });
 
-it('a quantity is accepted at its bounds, and a refusal names the bound that is exceeded', () => {
+it('a duration or percentage is accepted at its minimum and maximum, and the error for a value beyond them names the limit', () => {
   const read = (text: string) => parseDurationInput(text, { min: 1000, max: 3_600_000, step: 1000 });
   expect(['1s', '1h'].map(read)).toEqual([1000, 3_600_000]);
   expect(['999ms', '1h1s', '1.5s'].map(read)).toEqual(

@@ -12,7 +12,7 @@ const restored = {
 const verdictWith = (more: object) =>
   describeRehearsal({ ...restored, ...more } as unknown as RestoreRehearsal, String)[0];
 
-it('a restore rehearsal with a warning about its destination is not reported as a success', () => {
+it('a trial restore of a backup is not reported as a success if it has a warning about the backup storage location', () => {
   const warning = '/mnt/b is local.';
   expect(verdictWith({})).toMatch(/succeeded\.$/);
   expect(verdictWith({ warning })).toMatch(/restored the data, but \/mnt\/b is local\.$/);

@@ -9,7 +9,7 @@ it.each<[string, 'check' | 'run' | 'simulate', number, (value: number) => object
   ['seed', 'check', 2 ** 32 - 1, (seed) => ({ seed })],
   ['characters of a reason', 'run', 500, (length) => ({ why: 'x'.repeat(length) })],
   ['simulated nodes', 'simulate', 15, (nodes) => ({ on: { nodes } })],
-])('drill calls limit the %s in "%s" to %d', (_, name, max, fields) => {
+])('the API for fault-injection drills limits the %s in its call "%s" to %d', (_, name, max, fields) => {
   const schema = drillCalls[name]['~orpc'].inputSchema;
   const isTaken = (value: number) => schema?.safeParse({ ...order, ...fields(value) }).success;
   expect([max, max + 1].map(isTaken)).toEqual([true, false]);

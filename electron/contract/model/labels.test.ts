@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { applyLabelsChange, labelOf, parseLabelList, formatLabels } from './labels.ts';
 
-it('labels are lowercased when parsed, and the site is shown first', () => {
+it("a host's labels are lowercased when parsed, and the site label is shown first", () => {
   const labels = parseLabelList(' Feed=A,rack=R1  site=dc-1.east ');
   expect(typeof labels === 'string' ? labels : formatLabels({ labels })).toEqual([
     'site=dc-1.east',
@@ -23,7 +23,7 @@ it.for([
   nine,
 ])('the invalid label list %s is refused', (text) => expect(parseLabelList(text)).toBeTypeOf('string'));
 
-it('a label change affects only the labels that it names', () => {
+it("changing a host's labels affects only the labels that the change names", () => {
   expect(applyLabelsChange({ rack: 'r1', site: 'a' }, { rack: null, feed: 'b' })).toEqual({ site: 'a', feed: 'b' });
   expect(applyLabelsChange({ rack: 'r1' }, { rack: null })).toBeUndefined();
   expect(labelOf({ labels: {} }, 'constructor')).toBeUndefined();

@@ -69,7 +69,7 @@ test.for([
   expect(texts.filter((text) => typeof parseSetting(name, text) !== 'string')).toEqual([]);
 });
 
-test("a refused setting's message names the cause, or else the accepted values", () => {
+test('the error for an invalid value of a cluster setting names the cause, or else the accepted values', () => {
   expect(parseSetting('autoCompaction', '2 months')).toContain('months and years differ in length');
   expect(parseSetting('autoCompaction', 'Periodic:1M')).toContain('months or minutes');
   expect(parseSetting('quotaBytes', '16M')).toEqual({ quotaBytes: 16 * 2 ** 20 });
@@ -77,7 +77,7 @@ test("a refused setting's message names the cause, or else the accepted values",
   expect(parseSetting('quotaBytes', '2M')).toContain('at least 8MiB');
 });
 
-test('a change keeps the settings that it does not name', () => {
+test('a change of cluster settings keeps the settings that it does not name', () => {
   const settings = applySettingsChange(newClusterSettings, { quotaBytes: 2e9, autoCompaction: undefined });
   expect(settings).toStrictEqual({ ...newClusterSettings, quotaBytes: 2e9 });
   expect(applySettingsChange(settings, { autoCompaction: null })).toStrictEqual({

@@ -52,7 +52,7 @@ describe.skipIf(process.platform === 'win32')('the output path of a backup', () 
 });
 
 it.skipIf(process.platform !== 'linux')(
-  "a backup's write error names this computer if its disk is full, and passes on a source's error unchanged",
+  "an error while saving a backup blames the local computer if its disk is full, and an error from the data's source is passed on unchanged",
   async () => {
     await expect(writeIntoFile('/dev/full', (file) => pipeline(['bytes'], file))).rejects.toMatchObject({
       failure: { kind: 'fileNotWritten', message: expect.stringContaining('on this computer is full') as string },

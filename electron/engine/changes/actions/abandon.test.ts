@@ -38,12 +38,12 @@ it('abandoning a CA replacement is refused without the old CA key, with the advi
   });
 });
 
-it('with both an unfinished change and a paused CA replacement, abandoning leaves the CA replacement alone', () => {
+it('if a cluster has both an unfinished change and a paused CA replacement, `cluster abandon` leaves the CA replacement alone', () => {
   const warnings = [expect.stringContaining('certificate replacement is not affected')];
   expect(judged(paused, 'incomplete')).toEqual({ offers: 1, instead: [], warnings });
 });
 
-it('the preview of abandoning an interrupted restore predicts that the nodes that it stopped run again', () => {
+it('the preview of abandoning an interrupted restore predicts that the nodes stopped by the restore will run again', () => {
   const stopped = { sample: false, service: { state: 'stopped' } } as const;
   const example = observedExample({ voters: 3, change: { 1: stopped, 2: stopped, 3: stopped } });
   const order = {
@@ -59,7 +59,7 @@ it('the preview of abandoning an interrupted restore predicts that the nodes tha
   expect([refusals, after.alive]).toEqual([[], [1, 2]]);
 });
 
-it('a consent to abandon another change does not cover abandoning the new CA', () => {
+it('a confirmation to abandon an unfinished cluster change is refused if the command would now abandon a CA replacement instead', () => {
   const example = observedExample({ voters: 3 });
   const keys: ClusterTlsKeysState = { authorityKey: 'copied', leftOut: [], ...paused };
   const action = { kind: 'abandon', clusterId: example.cluster.clusterId } as const;
@@ -71,7 +71,7 @@ it('a consent to abandon another change does not cover abandoning the new CA', (
   expect(run('provisioned')).toThrow('Another change would be abandoned.');
 });
 
-it('abandoning warns that writes stop if it rolls back a running generation', () => {
+it('abandoning an unfinished undo of a restore warns that writes stop if the nodes already run with its result', () => {
   const begun = { sample: { generation: 2 } };
   const example = observedExample({ voters: 3, change: { 1: begun, 2: begun, 3: begun } });
   const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
@@ -83,7 +83,7 @@ it('abandoning warns that writes stop if it rolls back a running generation', ()
   expect(shown.expectedUnavailabilityMs).toBeGreaterThan(0);
 });
 
-it('the status advises abandoning a new CA only if abandoning would revert it', () => {
+it('the cluster status suggests abandoning a CA replacement only if `cluster abandon` would really revert that replacement', () => {
   const example = observedExample({ voters: 3 });
   const keys: ClusterTlsKeysState = { authorityKey: 'copied', leftOut: [], ...paused };
   const advised = (cluster: object) => {
@@ -96,7 +96,7 @@ it('the status advises abandoning a new CA only if abandoning would revert it', 
   expect(advised({ lifecycle: 'incomplete' })).toEqual(['finishAuthority']);
 });
 
-it('the preview names the pending settings that abandoning discards', () => {
+it('the preview of abandoning an unfinished cluster change names the not yet applied settings that will be discarded', () => {
   const example = observedExample({ voters: 3 });
   const lastApplied = { ...example.cluster, settings: {} };
   const cluster = { ...example.cluster, electionTimeoutMs: 777, lastApplied };

@@ -35,7 +35,7 @@ const others: Action[] = [
   { kind: 'partition', clusterId, links: linksBetweenGroups([[1, 2], [3]]), ttlMs: 30_000 },
 ];
 
-describe('an action while another operation is running', () => {
+describe("an operator's action on a cluster while another operation is running", () => {
   let dir: string;
   let store: FleetStore;
   let operations: OperationManager;
@@ -79,7 +79,7 @@ describe('an action while another operation is running', () => {
     },
   );
 
-  it('during a reboot, only the stop of a node on that host is refused, because the reboot would undo it', async () => {
+  it("during a host's reboot, only the stop of a node on that host is refused, because the reboot would undo it", async () => {
     const hosts = observedExample({ voters: 3 }).members.filter((member) => member.nodeId === nodeId);
     begin('hostReboot', { changes: ['nodes'], reserves: hosts.map(({ hostId }) => hostId) });
     const stop = { kind: 'nodeStop', clusterId, nodeId } as const;
@@ -90,7 +90,7 @@ describe('an action while another operation is running', () => {
     ]);
   });
 
-  it('during labDown, every action on a lab cluster except healing is refused', async () => {
+  it('while the local trial hosts are shut down, every action on a trial cluster is refused, except removing injected faults', async () => {
     begin('labDown', {});
     expect(await refused(...others)).toEqual(others.map(() => false));
     origin = 'lab';
@@ -133,7 +133,7 @@ describe('an action while another operation is running', () => {
   });
 });
 
-describe('running an action', () => {
+describe("running an operator's action, such as a node restart,", () => {
   const restart: Action = { kind: 'nodeRestart', clusterId, nodeId };
 
   /** A restart only notes that it has run, and returns `outcome`. */
@@ -174,13 +174,13 @@ describe('running an action', () => {
     return { deps, act, nodes, happened: nodes.happened };
   }
 
-  it("respects the hosts' lock without taking it", async () => {
+  it("checks whether another operation holds the cluster's lock on the hosts, but does not take that lock", async () => {
     const { act, happened } = setUp();
     expect(await act(restart)).toMatchObject({ state: 'succeeded', outcome: 'Done.' });
     expect(happened.join()).toBe('looks for a lock,takeTurn,restarts,releaseTurn');
   });
 
-  it('ends as unknown if the outcome of its work is unknown', async () => {
+  it('reports its outcome as unknown if it cannot tell whether its work took effect', async () => {
     const { act } = setUp({ outcome: { state: 'unknown', outcome: 'Perhaps.' } });
     expect(await act(restart)).toMatchObject({ state: 'unknown', outcome: 'Perhaps.' });
   });
@@ -195,7 +195,7 @@ describe('running an action', () => {
     ['nodeStart', {}, { 2: down('stopped') }],
     ['nodeStop', { 2: down('stopped') }, {}],
   ] as const)(
-    'plans a %s if the next sample shows that another console did the opposite',
+    'does not skip a %s as needless if fresh node status shows that another operator did the opposite',
     async ([kind, last, next]) => {
       const { deps, nodes } = setUp();
       [nodes.example, nodes.next] = [
@@ -207,13 +207,13 @@ describe('running an action', () => {
     },
   );
 
-  it('is refused during an unfinished destruction, except to heal', async () => {
+  it("is refused while the cluster's destruction is unfinished, unless it removes injected faults", async () => {
     const { deps, act } = setUp({ lifecycle: 'destroying' });
     await expect(act(restart)).rejects.toMatchObject({ failure: { kind: 'refused' } });
     expect((await previewAction(deps, { kind: 'healAll', clusterId })).refusals).toEqual([]);
   });
 
-  it('restarts one of two voters only after the outage is accepted', async () => {
+  it('restarts one of only two voters only after the operator has accepted the outage', async () => {
     const { deps, act, happened } = setUp({ voters: 2 });
     const { consent, risks } = await previewAction(deps, restart);
     for (const caller of [{}, { consent, risks: [{ kind: 'interruption' }] }] as const)

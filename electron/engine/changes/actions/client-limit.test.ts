@@ -31,7 +31,7 @@ test.each([
     'Found no limit on "shop" to remove. Other limits stay in effect: "jobs".',
   ],
 ])(
-  'with limits on %j, the audited title and outcome of an unlimit say whether a limit was found',
+  "with rate limits on the clients %j, removing a client's limit says in the audit log whether there was one",
   async (limited, title, outcome) => {
     const nodes = new ScriptedCluster(blocking(limited));
     nodes.next = blocking(limited.filter((client) => client !== action.client));
@@ -52,15 +52,18 @@ test.each([
   ['shop', 'shop at 10.0.0.7', 0, false],
   ['shop at 10.0.0.8', 'shop at 10.0.0.7', 5, false],
   ['shop', 'shop', 5, false],
-])('with %s blocked, limiting %s to %i warns that the block stays: %s', async (blocked, client, rate, warns) => {
-  const order = { ...limiting, client, rate };
-  const nodes = new ScriptedCluster(blocking([blocked]));
-  vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true });
-  const { warnings } = actionConsequenceOf(observedExample(blocking([blocked])), order);
-  const run = { signal: new AbortController().signal } as OperationRun;
-  for (const text of [warnings, await actionKindOf(order).run({ nodes } as unknown as ActionDeps, run, order)])
-    expect(JSON.stringify(text).includes(`match both names: ${blocked} is blocked`)).toBe(warns);
-});
+])(
+  'with the client %s blocked, rate-limiting %s to %i warns that the block stays: %s',
+  async (blocked, client, rate, warns) => {
+    const order = { ...limiting, client, rate };
+    const nodes = new ScriptedCluster(blocking([blocked]));
+    vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true });
+    const { warnings } = actionConsequenceOf(observedExample(blocking([blocked])), order);
+    const run = { signal: new AbortController().signal } as OperationRun;
+    for (const text of [warnings, await actionKindOf(order).run({ nodes } as unknown as ActionDeps, run, order)])
+      expect(JSON.stringify(text).includes(`match both names: ${blocked} is blocked`)).toBe(warns);
+  },
+);
 
 const apiServer = { address: '10.0.0.7', certificate: 'operator', user: null };
 
@@ -70,7 +73,7 @@ test.each([
   ['kube-apiserver-etcd-client', [], /control plane down/],
   ['shop', [apiServer], /^(?!.*Kubernetes).*may lose its leadership/],
 ])(
-  'the preview of a limit on %s warns about Kubernetes only if it hits an API server (known: %j)',
+  'the preview of rate-limiting the client %s warns about Kubernetes only if it hits an API server (known clients: %j)',
   (client, apiServers, warning) => {
     const serving = { ...blocking([]).change[1].sample.serving, apiServers };
     const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
@@ -78,11 +81,11 @@ test.each([
   },
 );
 
-test('the preview of removing a client limit shows that limit', () => {
+test("the preview of removing a client's rate limit shows that limit", () => {
   expect(actionConsequenceOf(observedExample(blocking(['shop'])), action).warnings.join()).toContain('shop is blocked');
 });
 
-test.each([action, limiting])('$kind is refused if another limit was set on the client after its preview', (order) => {
+test.each([action, limiting])('$kind is refused if the client got another rate limit after the preview', (order) => {
   const admit = (shown: ReturnType<typeof blocking>, current: typeof shown) => () => {
     const now = observedExample(current);
     const { consent } = actionConsequenceOf(observedExample(shown), order);
@@ -97,16 +100,19 @@ test.each([action, limiting])('$kind is refused if another limit was set on the 
 test.each([
   [1, false],
   [2, true],
-])('the outcome names a replaced limit only if no sample had shown it (version %i)', async (version, isNamed) => {
-  const nodes = new ScriptedCluster(blocking(['shop']));
-  const replaced = { client: 'shop', rate: 0, remainingMs: 1000, version };
-  vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true, replaced });
-  const run = { signal: new AbortController().signal } as OperationRun;
-  const outcome = await actionKindOf(limiting).run({ nodes } as unknown as ActionDeps, run, limiting);
-  expect(JSON.stringify(outcome).includes('the preview did not show: shop was blocked')).toBe(isNamed);
-});
+])(
+  "setting a client's rate limit names the limit that it replaced only if the preview had missed it (version %i)",
+  async (version, isNamed) => {
+    const nodes = new ScriptedCluster(blocking(['shop']));
+    const replaced = { client: 'shop', rate: 0, remainingMs: 1000, version };
+    vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true, replaced });
+    const run = { signal: new AbortController().signal } as OperationRun;
+    const outcome = await actionKindOf(limiting).run({ nodes } as unknown as ActionDeps, run, limiting);
+    expect(JSON.stringify(outcome).includes('the preview did not show: shop was blocked')).toBe(isNamed);
+  },
+);
 
-test('removing a limit that no sample had shown does not say that none was found', async () => {
+test("removing a client's rate limit that the nodes' status had not yet shown reports it as removed, not as missing", async () => {
   const nodes = new ScriptedCluster(blocking([]));
   const replaced = { client: 'shop', rate: 0, remainingMs: 1000, version: 1 };
   vi.spyOn(nodes.agents, 'call').mockResolvedValue({ limits: [], isStored: true, replaced });

@@ -22,7 +22,7 @@ const cut = (links: Extract<Action, { kind: 'partition' }>['links']): Action => 
 const consequence = (example: Example, action: Action) =>
   actionPreviewSchema.parse(actionConsequenceOf(observedExample(example), action));
 
-it('the preview does not count a node whose disk hangs as working, and warns of it', () => {
+it("the preview of an operator's action does not count a node whose disk hangs as working, and warns about that node", () => {
   expect(consequence({ voters: 3, change: { 3: { isDiskHanging: true } } }, onNode('nodeStop', 2))).toMatchObject({
     before: { working: 2, tolerates: 0 },
     after: { writable: false },
@@ -30,7 +30,7 @@ it('the preview does not count a node whose disk hangs as working, and warns of 
   });
 });
 
-it('the preview of a restart predicts that the quorum returns for a frozen node, but not for a non-voting one', () => {
+it('the preview of a node restart predicts that the quorum returns if the node is frozen, but not if it is non-voting', () => {
   const frozen = (slot: number): Change => ({ sample: false, answeredPid: 100 + slot });
   const restart = (second: Change) =>
     consequence({ voters: 3, change: { 1: minority, 2: second, 3: frozen(3) } }, onNode('nodeRestart', 2));
@@ -40,7 +40,7 @@ it('the preview of a restart predicts that the quorum returns for a frozen node,
   expect(restart({ ...frozen(2), isHeard: true }).result).toBeUndefined();
 });
 
-it('starting a node needs no consent to an outage, even if the quorum is unknown', () => {
+it('starting a node does not ask the operator to accept an outage, even if it is unknown whether the cluster has a quorum', () => {
   const silent = { ageMs: 9000 };
   const example = { voters: 5, change: { 1: silent, 2: stopped, 3: silent, 4: silent, 5: silent } };
   expect(consequence(example, onNode('nodeStart', 2))).toMatchObject({
@@ -63,7 +63,7 @@ it('the preview of disarming alarms predicts that puts are accepted again, unles
   ]);
 });
 
-it('a client limit is refused for a subnet, port or wildcard, and warns if no known client matches', () => {
+it('a rate limit on clients is refused for a subnet, port or wildcard, and its preview warns if no known client matches', () => {
   const serving = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: true, stalledMs: 0 };
   const current = { sample: { serving: { ...serving, limits: [] } } };
   const limit = { kind: 'clientLimit', clusterId, client: 'shop', rate: 0, durationMs: 60_000 } as const;
@@ -80,14 +80,17 @@ it.for([
   ['shop', 'shop at 10.0.0.7', 1],
   ['shop at 10.0.0.7', 'shop', 1],
   ['shop at 10.0.0.7', 'shop at 10.0.0.8', 0],
-] as const)('removing the limit on "%s" while "%s" is blocked has %i refusals', ([client, blocked, count]) => {
-  const limits = [{ client: blocked, rate: 0, remainingMs: 60_000 }];
-  const serving = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, stalledMs: 0, limits };
-  const example = { voters: 1, change: { 1: { sample: { serving } } } };
-  expect(consequence(example, { kind: 'clientUnlimit', clusterId, client }).refusals).toHaveLength(count);
-});
+] as const)(
+  'removing the rate limit of the client "%s" while "%s" is blocked has %i reasons for refusal',
+  ([client, blocked, count]) => {
+    const limits = [{ client: blocked, rate: 0, remainingMs: 60_000 }];
+    const serving = { probes: [], servedMsAgo: 0, refusal: null, refusesPuts: false, stalledMs: 0, limits };
+    const example = { voters: 1, change: { 1: { sample: { serving } } } };
+    expect(consequence(example, { kind: 'clientUnlimit', clusterId, client }).refusals).toHaveLength(count);
+  },
+);
 
-describe('refusals', () => {
+describe("the preview of an operator's action that cannot run", () => {
   it('a failover to a stopped node is refused with the advice to start that node', () => {
     const reported = consequence({ voters: 3, change: { 2: stopped } }, failover(2));
     expect(reported.remedies).toMatchObject([{ kind: 'startNode', node: 'node-2' }]);
@@ -134,7 +137,7 @@ describe('refusals', () => {
   });
 });
 
-describe('an action whose result is already in effect', () => {
+describe("an operator's action whose result is already in effect", () => {
   it.each<[string, Example, Action, string]>([
     ['stopped', { voters: 3, change: { 2: stopped } }, onNode('nodeStop', 2), 'node-2 is already stopped'],
     ['running', { voters: 3 }, onNode('nodeStart', 2), 'node-2 is already running'],
@@ -147,13 +150,13 @@ describe('an action whose result is already in effect', () => {
     expect(reported.after).toEqual(reported.before);
   });
 
-  it('does not include the start of a running node whose supervisor is gone', () => {
+  it('is not assumed for starting a node that runs but has lost its supervisor process, so that start still runs', () => {
     const orphan: Change = { service: { reason: 'its supervisor is gone' } };
     expect(consequence({ voters: 3, change: { 2: orphan } }, onNode('nodeStart', 2)).runs).toHaveLength(1);
   });
 });
 
-describe('the predicted effect of an action', () => {
+describe("the predicted effect of an operator's action on the cluster", () => {
   it('stopping a follower interrupts nothing, and lowers the fault tolerance', () => {
     expect(consequence({ voters: 3 }, onNode('nodeStop', 3))).toMatchObject({
       refusals: [],
@@ -236,7 +239,7 @@ describe('the predicted effect of an action', () => {
     });
   });
 
-  it('a bridge partition leaves the leader with a quorum', () => {
+  it('a partition that leaves one node connected to both sides leaves the leader with a quorum', () => {
     const reported = consequence({ voters: 5 }, cut(bridgePartition(3, [1, 2, 3, 4, 5])));
     expect(reported).toMatchObject({
       predictedLeader: nodeIdOf(1),
@@ -267,7 +270,7 @@ describe('the predicted effect of an action', () => {
     });
   });
 
-  it('healing counts the nodes that the fault had cut off or silenced as working again', () => {
+  it('removing an injected fault counts the nodes that it had cut off or silenced as working again', () => {
     const silent = (slots: number[]) =>
       slots.map((memberSlot) => ({
         memberSlot,
@@ -287,7 +290,7 @@ describe('the predicted effect of an action', () => {
     expect(consequence(example, { kind: 'healAll', clusterId })).toMatchObject({ after: { working: 3 } });
   });
 
-  it('a stop while another node is not reporting warns that writes may stop', () => {
+  it("stopping a node while another node's status is unknown warns that writes may stop", () => {
     const example: Example = { voters: 3, change: { 3: { ageMs: 9000 } }, unaskable: [3] };
     const reported = consequence(example, onNode('nodeStop', 2));
     expect(reported).toMatchObject({ before: { writable: true, working: 2 }, after: { writable: null }, refusals: [] });
@@ -298,7 +301,7 @@ describe('the predicted effect of an action', () => {
   });
 });
 
-describe('the risks of an action', () => {
+describe('the risks that an operator must accept before an action', () => {
   const degraded = { voters: 3, change: { 3: stopped } };
   const risksOf = (example: Example, action: Action) =>
     consequence(example, action).risks?.map(({ kind }) => kind) ?? [];
@@ -313,7 +316,7 @@ describe('the risks of an action', () => {
   });
 
   it.each([onNode('nodeStop', 2), onNode('nodeKill', 2), cut(isolateMember(2, [1, 2, 3]))])(
-    '$kind is an interruption if it stops writes, and no risk otherwise',
+    '$kind has the risk "interruption" if it briefly stops writes, and no risk otherwise',
     (action) => {
       expect([risksOf(degraded, action), risksOf({ voters: 3 }, action)]).toEqual([['interruption'], []]);
     },
@@ -324,7 +327,7 @@ describe('the risks of an action', () => {
     { kind: 'healAll', clusterId },
     onNode('nodeStart', 2),
     { kind: 'nodesStart', clusterId, nodeIds: [nodeIdOf(2)] },
-  ])('$kind is no outage, whether the quorum is present, lost or unknown', (action) => {
+  ])('$kind never has the risk "outage", whether the quorum is present, lost or unknown', (action) => {
     const silent = { ageMs: 9000 };
     const examples: Example[] = [
       { voters: 3, change: { 2: stopped } },

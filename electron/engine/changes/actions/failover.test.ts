@@ -26,28 +26,28 @@ function toSecond(example: Omit<Example, 'voters'>, fault?: FaultView) {
   return actionConsequenceOf(fault ? { ...observed, faults: [fault] } : observed, action);
 }
 
-describe('a failover without a leader', () => {
+describe('a request to transfer leadership in a cluster without a leader', () => {
   it('recommends starting the stopped nodes', () => {
     const { remedies } = toSecond({ change: { 1: stopped, 2: minority, 3: stopped } });
     expect(remedies).toEqual([start('node-1'), start('node-3')]);
   });
 
-  it('recommends healing a partition', () => {
+  it('recommends removing an injected partition', () => {
     const { remedies } = toSecond({ change: { 1: minority, 2: minority, 3: minority }, partition: [[1], [2], [3]] });
     expect(remedies).toEqual([heal]);
   });
 
-  it('does not recommend starting a node that a fault keeps down', () => {
+  it('does not recommend starting a node that an injected fault keeps down', () => {
     const killed = faultOn([1], { kind: 'kill', disables: 'process' });
     const { remedies } = toSecond({ change: { 1: stopped, 2: minority, 3: stopped } }, killed);
     expect(remedies).toEqual([start('node-3'), heal]);
   });
 });
 
-describe('a failover to a node that cannot lead', () => {
+describe('a request to transfer leadership to a node that cannot lead', () => {
   const stalled = (...slots: number[]) => faultOn(slots, { kind: 'stalledDisk', disables: 'votes' });
 
-  it('recommends healing a pause, because a start would be refused', () => {
+  it('recommends ending the injected pause of the node, because starting the node would be refused', () => {
     expect(toSecond({}, faultOn([2], { kind: 'pause', pausesNodes: true }))).toMatchObject({
       refusals: ['node-2 is paused. Heal that fault first.'],
       remedies: [heal],
@@ -73,7 +73,7 @@ describe('a failover to a node that cannot lead', () => {
     });
   });
 
-  it('recommends healing the partition that cuts the node off', () => {
+  it('recommends removing the injected partition that cuts the node off', () => {
     expect(toSecond({ change: { 2: minority }, partition: [[1, 3], [2]] }).remedies).toEqual([heal]);
   });
 });

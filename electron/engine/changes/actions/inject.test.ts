@@ -166,7 +166,7 @@ describe('injected partition faults', () => {
       .map((event) => `${event.subject} ${event.text.split(':')[0]}`)
       .reverse();
 
-  it('are injected on both ends of each link, confirmed by dropped messages, and healed on all nodes', async () => {
+  it('are set on both nodes of each cut connection, confirmed by dropped messages, and later removed from all nodes', async () => {
     expect((await inject()).outcome).toBe(
       'Cut 4 links on 3 nodes (node-1 cut off from node-2 and node-3); 15 messages already dropped.',
     );
@@ -185,7 +185,7 @@ describe('injected partition faults', () => {
     expect(reported()).toEqual(['Partition is active', 'Partition was healed']);
   });
 
-  it('stay unconfirmed if nothing is sent on the cut links, and are healed only on the nodes that had them', async () => {
+  it('stay unconfirmed if nothing is sent on the cut connections, and are removed only from the nodes that had them', async () => {
     stopped = [1];
     nodes[0]!.behaviour = 'stopped';
     const injected = await inject();
@@ -199,7 +199,7 @@ describe('injected partition faults', () => {
     expect(healed.outcome).toMatch(/^Healed on 2 nodes in \d+ ms\. node-1 is stopped: its links cannot be checked\.$/);
   });
 
-  it('are not healed while a node still lists them', async () => {
+  it('do not count as removed while a node still lists them as active', async () => {
     await inject();
     nodes[1]!.behaviour = 'clinging';
     const operation = await perform((run) => healFault(port, run, { clusterId, faultId }));
@@ -236,7 +236,7 @@ describe('injected partition faults', () => {
     expect(port.ledger.get(faultId)?.state).toBe('notInjected');
   });
 
-  it('stay unknown on a lost node until their deadline has certainly passed', async () => {
+  it('have an unknown state on a node that became unreachable, until their expiry time has certainly passed', async () => {
     nodes[1]!.behaviour = 'dying';
     expect(await inject()).toMatchObject({ state: 'failed', failure: { kind: 'connectionLost', host: 'host-2' } });
     expect(port.ledger.get(faultId)).toMatchObject({ state: 'unknown' });
@@ -249,7 +249,7 @@ describe('injected partition faults', () => {
     expect(port.ledger.get(faultId)).toMatchObject({ state: 'healed', endedAtUnixMs: now });
   });
 
-  it('stay in the history for an hour, at most fifty, also after the engine restarts', async () => {
+  it('stay in the list of past faults for an hour, at most fifty of them, also after the console restarts', async () => {
     await inject();
     const next = () =>
       new FaultLedger({
@@ -281,7 +281,7 @@ describe('injected partition faults', () => {
     expect(next().recorded(period)).toEqual([]);
   });
 
-  it('are found on the nodes and removed by healing everything, even if another console injected them', async () => {
+  it('are discovered on the nodes and removed by a request to remove all faults, even if another operator injected them', async () => {
     const foreign: ActiveFault = {
       faultId: 'f-99999999',
       fault: { kind: 'partition', links: [{ from: 2, to: 1 }] },

@@ -6,7 +6,7 @@ import type { RunningOperation } from '../../state/operations/operations.ts';
 import { suspendLeaderPlacement } from './leader-holds.ts';
 import { backgroundForTest } from '../../state/operations/background-under-test.ts';
 
-it('moving the leader to its preferred site is suspended while a drill runs, but not during a backup', async () => {
+it('automatically moving the leader to its preferred location is suspended during a fault-injection drill, but not during a backup', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const change = { 2: { sample: { leaderSite: { site: 'a', isInSite: false } } } };

@@ -30,7 +30,7 @@ import { runActionInDrill } from './actions.ts';
 const clusterId = 'c-00000001';
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
 
-describe('node operations', () => {
+describe("an operator's stop, start, kill or leader failover of a node", () => {
   let dir: string;
   let store: FleetStore;
   let operations: OperationManager;
@@ -102,7 +102,7 @@ describe('node operations', () => {
     await new Promise(setImmediate);
   };
 
-  it('a stop that times out succeeds once a later sample shows the node stopped', async () => {
+  it('a stop that times out succeeds once a later status report shows the node stopped', async () => {
     answer = fails('timeout', true);
     const stopping = service('nodeStop', 2);
     await asked();
@@ -111,7 +111,7 @@ describe('node operations', () => {
     expect(await stopping).toMatchObject({ state: 'succeeded', outcome: 'node-2 is stopped.' });
   });
 
-  it('a stop whose result the agent could not read succeeds once a later sample shows the node stopped', async () => {
+  it("a stop whose result the host's agent could not read succeeds once a later status report shows the node stopped", async () => {
     answer = () => ({ nodeId: nodeIdOf(2), state: 'unknown', pid: null, restarts: 0, reason: 'systemd is slow' });
     const stopping = service('nodeStop', 2);
     await asked();
@@ -127,7 +127,7 @@ describe('node operations', () => {
     });
   });
 
-  it('a start that ends in a failed service says why', async () => {
+  it("a start fails with the reason if the node's service ends up in the failed state", async () => {
     example = { voters: 3, change: { 2: stopped } };
     const reason = 'port 2380 is in use';
     answer = () => ({ nodeId: nodeIdOf(2), state: 'failed', pid: null, restarts: 3, reason });
@@ -221,7 +221,7 @@ describe('node operations', () => {
   });
 
   it.each(['nodeStart', 'nodeStop', 'nodeRestart'] as const)(
-    'after a %s, samples from before it are ignored',
+    "after a %s, the node's status reports from before it are ignored",
     async (kind) => {
       const state = kind === 'nodeStop' ? 'stopped' : 'running';
       example = { voters: 1, leader: 2, ...(kind === 'nodeStart' ? { change: { 1: stopped } } : {}) };

@@ -4,7 +4,7 @@ import { observedExample } from '../../monitoring/status/observed-under-test.ts'
 import { FailureError } from '../../state/failures/failure.ts';
 import { unreachableRefusals } from './on-node.ts';
 
-it("an action refused for an unreachable host carries the host's remedy, with the cluster's name added", () => {
+it("the error of a node action on an unreachable host includes the suggested fix for that host, with the cluster's name added", () => {
   const { failure } = new FailureError({
     kind: 'notStarted',
     message: 'No agent.',

@@ -30,7 +30,7 @@ const paused = () => {
   return { ...observed({ voters: 3, change: { 2: { sample: false, answeredPid: 102 } } }), faults: [fault] };
 };
 
-describe('pausing a node', () => {
+describe("pausing a node's process as an injected fault", () => {
   it('stops writes until the others have a new leader, if the node is the leader', () => {
     const reported = actionConsequenceOf(observed({ voters: 3 }), pause(1));
     expect(reported).toMatchObject({
@@ -50,7 +50,7 @@ describe('pausing a node', () => {
     expect(reported).toMatchObject({ after: { writable: false }, expectedUnavailabilityMs: 10_350 });
   });
 
-  it('counts a node with a confirmed pause as not working, even if its last sample is older than the pause', () => {
+  it('counts a node with a confirmed pause as not working, even if its last status report is older than the pause', () => {
     const at = { ...observed({ voters: 3 }), faults: paused().faults };
     expect(actionConsequenceOf(at, pause(3))).toMatchObject({ before: { working: 2 }, after: { writable: false } });
   });
@@ -72,7 +72,7 @@ describe('pausing a node', () => {
     expect(actionConsequenceOf(observed({ voters: 3 }), pause(2, 3_600_000)).refusals).toEqual([]);
   });
 
-  it('shows in the health as a pause, is not repeated, and is ended by healing', () => {
+  it("appears as a pause in the cluster's health, is not applied twice, and ends when the fault is removed", () => {
     expect(healthOf(clusterStatusOf(paused())).detail).toBe(
       '2 of 3 nodes work, writes need 2; tolerates 0 more failures. node-2 is paused until 2023-11-14 22:13:25 UTC.',
     );

@@ -35,13 +35,13 @@ async function stop(cluster: ScriptedCluster, consent: Consent): Promise<string>
   }
 }
 
-it('a stop runs under the maintenance lock without waiting, if nothing has changed since the preview', async () => {
+it("stopping a voter takes the cluster's maintenance lock and runs without waiting, if nothing has changed since its preview", async () => {
   const cluster = new ScriptedCluster(whole);
   await stop(cluster, preview(whole).consent);
   expect(cluster.happened).toEqual(['takeTurn', 'stops', 'releaseTurn']);
 });
 
-it('a refused stop says which node no longer serves, and whether writes would stop', async () => {
+it('a refused stop of a voter says which other node has stopped serving, and whether writes would stop', async () => {
   expect(await stop(new ScriptedCluster(withoutThird(3)), preview(whole).consent)).toMatch(
     /^consentOutdated: .* node-3 no longer serves clients. Writes would stop.* node-2 was not stopped/,
   );
@@ -50,26 +50,26 @@ it('a refused stop says which node no longer serves, and whether writes would st
   );
 });
 
-it.for([3, 5])('a stop waits for another node that is restarting, with %i voters', async (voters) => {
+it.for([3, 5])('stopping one of %i voters waits for another node that is restarting', async (voters) => {
   const cluster = new ScriptedCluster({ voters, change: { 3: down('restarting') } });
   cluster.next = { voters };
   expect(await stop(cluster, preview({ voters }).consent)).toBe('takeTurn,stops,releaseTurn');
 });
 
-it('a stop does not wait for another node that was stopped', async () => {
+it('stopping a voter does not wait for another node that is in the stopped state', async () => {
   const cluster = new ScriptedCluster({ voters: 5, change: { 3: down('stopped'), 4: down('restarting') } });
   expect(await stop(cluster, preview({ voters: 5 }).consent)).toMatch(/^consentOutdated/);
   expect(cluster.happened).toEqual([]);
 });
 
 it.for([withoutThird(3), { voters: 2 }])(
-  'a stop that costs the quorum runs if the preview showed that outage: %j',
+  'stopping a voter that the quorum needs goes ahead if the confirmed preview showed that outage: %j',
   async (example) => {
     expect(await stop(new ScriptedCluster(example), preview(example).consent)).toBe('stops');
   },
 );
 
-it('an accepted outage does not cover other members or another generation', async () => {
+it("an operator's acceptance of an outage from stopping a node is void once the membership has changed or the cluster was restored", async () => {
   const { consent } = preview({ voters: 2 });
   expect(await stop(new ScriptedCluster(whole), consent)).toMatch(/^consentOutdated: .*members of orders have changed/);
   expect(await stop(new ScriptedCluster({ voters: 2 }), { ...consent, generation: 2 })).toMatch(
@@ -77,13 +77,13 @@ it('an accepted outage does not cover other members or another generation', asyn
   );
 });
 
-it('a stop is refused if the nodes report that it would cost the quorum, although the samples do not', async () => {
+it('stopping a voter is refused if the nodes answer that it would cost the quorum, although their last status reports suggest otherwise', async () => {
   const cluster = new ScriptedCluster(whole);
   cluster.answer = () => ({ kind: 'wouldLoseQuorum', reason: 'node-3 does not respond.', isIdle: false });
   expect(await stop(cluster, preview(whole).consent)).toMatch(/^wouldLoseQuorum: .*node-3 does not respond/);
 });
 
-it('a stop waits for the maintenance lock of a killed console to expire, and fails as busy if the lock is kept', async () => {
+it('stopping a voter waits for the maintenance lock of a killed console to expire, and fails as busy if its holder keeps the lock', async () => {
   const [left, taken] = [new ScriptedCluster(whole), new ScriptedCluster(whole)];
   taken.answer = () => ({ kind: 'held', reason: 'node-3 is being stopped.' });
   left.answer = () => (left.nowUnixMs < NOW + NODE_STOP_LOCK_TTL_MS ? taken.answer() : granted);
@@ -91,7 +91,7 @@ it('a stop waits for the maintenance lock of a killed console to expire, and fai
   expect(await stop(taken, preview(whole).consent)).toMatch(/^busy/);
 });
 
-it('a stop checks again if the console was suspended while it took the maintenance lock', async () => {
+it("stopping a voter repeats its safety check if the operator's console was suspended while it took the maintenance lock", async () => {
   const cluster = new ScriptedCluster(whole);
   cluster.answer = () => {
     cluster.nowUnixMs += NODE_STOP_LOCK_TTL_MS;
@@ -101,7 +101,7 @@ it('a stop checks again if the console was suspended while it took the maintenan
   expect(await stop(cluster, preview(whole).consent)).toMatch(/^consentOutdated/);
 });
 
-it('a stop fails if every grant of the maintenance lock arrives when half of its time is over', async () => {
+it('stopping a voter fails if each grant of the time-limited maintenance lock arrives with half of its time already over', async () => {
   const cluster = new ScriptedCluster(whole);
   cluster.answer = () => {
     cluster.nowUnixMs += NODE_STOP_LOCK_TTL_MS;
@@ -110,7 +110,7 @@ it('a stop fails if every grant of the maintenance lock arrives when half of its
   expect(await stop(cluster, preview(whole).consent)).toMatch(/responses are too slow/);
 });
 
-it('a stop may depend on a host in maintenance only if the preview warned of it', async () => {
+it('stopping a voter is refused if the quorum would then depend on a host in maintenance, unless the preview warned of that', async () => {
   const maintenance = { turnId: 'm', nodeId: nodeIdOf(3), remainingMs: 600_000 };
   const beside = (voters: number, shown: Example) => {
     const cluster = new ScriptedCluster({ voters });
@@ -122,13 +122,13 @@ it('a stop may depend on a host in maintenance only if the preview warned of it'
   expect(await beside(5, { voters: 5 })).toBe('takeTurn,stops');
 });
 
-it("a stop does not end the maintenance of the node's own host", async () => {
+it('stopping a node does not take its own host out of maintenance', async () => {
   const cluster = new ScriptedCluster(whole);
   cluster.answer = () => ({ ...granted, isChanged: false });
   expect(await stop(cluster, preview(whole).consent)).toBe('takeTurn,stops');
 });
 
-it('an outdated consent refuses a fault, but not a start', () => {
+it('if another node has failed since the preview, an injected pause that would now stop writes is refused, but a node start is not', () => {
   const now = withoutThird(3);
   const accept = (action: Action) => () =>
     refuseOutdatedConsent(

@@ -54,24 +54,24 @@ it('a certificate renewal installs the files without needing a majority of the h
   expect(story({})).toBe(RENEWAL);
 });
 
-it('a CA replacement without a pause needs a majority in each phase, and cuts off no working node', () => {
+it('a CA replacement that runs straight through needs a majority of the hosts in each phase, and cuts off no working node', () => {
   expect(story({}, { authority: true, finish: true })).toBe(`begin ${TRUST_BOTH} ${AFTER_PAUSE}`);
 });
 
-it('a CA replacement, also a resumed one, pauses once clients have their files, unless told to finish', () => {
+it("a CA replacement, also a resumed one, pauses once the clients' new certificate files are ready, unless told to finish", () => {
   expect(story({}, { authority: true })).toBe(`begin ${TRUST_BOTH} => paused`);
   expect(story(begunIn('trustBoth'))).toBe(`${TRUST_BOTH} => paused`);
   expect(story(begunIn('trustBoth'), { finish: true })).toBe(`${TRUST_BOTH} ${AFTER_PAUSE}`);
 });
 
-it("only a finish ends a CA replacement's pause; other rotations deliver the files again and stay paused", () => {
+it('a paused CA replacement continues only when told to finish; any other certificate rotation delivers the files again and leaves it paused', () => {
   expect(story(begunIn('handOut'), { finish: true })).toBe(`handOut: clients ${AFTER_PAUSE}`);
   for (const order of [{}, { authority: true }])
     expect(story(begunIn('handOut'), order)).toBe('handOut: files clients => paused');
   expect(story({ ...begunIn('handOut'), isExpired: true })).toBe('handOut: files clients => paused');
 });
 
-it('an interrupted finish of a CA replacement continues in the phase that it had reached', () => {
+it('the interrupted final part of a CA replacement resumes in the phase that it had reached', () => {
   expect(story(begunIn('renew'), { finish: true })).toBe(AFTER_PAUSE);
   expect(story(begunIn('forgetOld'), { finish: true })).toBe(FORGET_OLD);
   expect(story(begunIn('settle'))).toBe('settle: swap clients => replaced');
@@ -81,13 +81,13 @@ it('a CA replacement first renews expired certificates, so that clients work aga
   expect(story({ isExpired: true }, { authority: true })).toBe(RENEWAL);
 });
 
-it('an expired CA is replaced without a majority or a pause', () => {
+it('an expired CA is replaced without needing a majority of the hosts, and without pausing for clients to switch', () => {
   expect(story({ validAuthority: null, isExpired: true }, { authority: true })).toBe(
     'begin trustBoth: files handOut: clients renew: record files forgetOld: record files settle: swap clients => replaced',
   );
 });
 
-it("a CA replacement needs a majority to reach its pause, even if the nodes' certificates have expired", () => {
+it("a CA replacement needs a majority of the hosts before it pauses for clients to switch, even if the nodes' certificates have expired", () => {
   expect(story({ ...begunIn('trustBoth'), isExpired: true })).toBe(`${TRUST_BOTH} => paused`);
 });
 
@@ -102,7 +102,7 @@ it('an interrupted certificate renewal starts again from the beginning', () => {
   );
 });
 
-it('a failure while a lost CA is replaced advises continuing that replacement', async () => {
+it('an error during the replacement of a CA whose key is lost advises continuing that replacement', async () => {
   const progress: CertificateRotationProgress = {
     hosts: certificateRecipientsOf([]),
     renewed: new Set(),

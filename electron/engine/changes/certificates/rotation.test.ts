@@ -43,16 +43,19 @@ it.for<[string | null, Partial<CertificateRotationRequest>, Given]>([
   [null, {}, begunIn('handOut')],
   [null, { authority: true }, begunIn('handOut')],
   [null, {}, begunIn('settle')],
-])('with all risks accepted, a rotation fails with %s for the request %j and the keys %j', ([kind, order, given]) => {
-  const plan = planOf(order, given);
-  expect(callFailure(plan, undefined, plan.risks)?.kind ?? null).toBe(kind);
-});
+])(
+  'with all risks accepted, a certificate rotation fails with %s for the request %j and the CA key state %j',
+  ([kind, order, given]) => {
+    const plan = planOf(order, given);
+    expect(callFailure(plan, undefined, plan.risks)?.kind ?? null).toBe(kind);
+  },
+);
 
-it('a renewal after the interrupted finish of a CA replacement is refused, with the advice to finish it', () => {
+it('a certificate renewal is refused while the final part of a CA replacement is interrupted, with the advice to finish that', () => {
   expect(callFailure(planOf({}, begunIn('renew')))?.remedies).toEqual([{ kind: 'finishAuthority', cluster: 'orders' }]);
 });
 
-it("a new CA without the old key is refused until the cluster's name is typed", () => {
+it("replacing a CA whose key is lost is refused until the operator types the cluster's name", () => {
   const typing = (subject: string) =>
     callFailure(planOf({ authority: true }, lost), undefined, [{ kind: 'deletion', subject }])?.kind;
   expect([typing('order'), typing('orders')]).toEqual(['notConfirmed', undefined]);
@@ -71,7 +74,7 @@ it.for<[string, string[], Partial<CertificateRotationRequest>, Given]>([
   ['a new CA that finishes at once', ['lockout'], { authority: true, finish: true }, {}],
   ['a new CA without the old key', ['deletion'], { authority: true }, lost],
   ['a new CA without the old key that finishes', ['deletion', 'lockout'], { authority: true, finish: true }, lost],
-])('%s has the risks %j', ([, kinds, order, given]) => {
+])('a certificate rotation (%s) asks the operator to accept the risks %j', ([, kinds, order, given]) => {
   expect(planOf(order, given).risks?.map(({ kind }) => kind)).toEqual(kinds);
 });
 
@@ -94,7 +97,7 @@ it('a CA replacement needs a majority of the hosts only while the old CA is usab
   expect(needsMost({})).toBe(false);
 });
 
-it("a new CA without the old key first fetches the nodes' certificates, and creates only one CA", () => {
+it("replacing a CA whose key is lost first fetches the nodes' certificates, and creates only one new CA", () => {
   const { steps } = planOf({ authority: true }, lost);
   expect(steps.filter(({ effect }) => effect !== 'none').map(({ title }) => title)).toEqual([
     "Fetch the nodes' certificates",
@@ -112,13 +115,13 @@ it('finishing a CA replacement has no step that changes anything if there is not
     expect(changes({ finish: true }, given)).toBe(true);
 });
 
-it('a rotation runs during an unfinished restore only as a repair, and never during a destruction', () => {
+it('a certificate rotation may run during an unfinished restore only to repair certificates, and never while the cluster is being destroyed', () => {
   const destroying = { ...cluster, lifecycle: 'destroying' } as const;
   const cases: Given[] = [{}, { needsRepair: true }, { needsRepair: true, cluster: destroying }];
   expect(cases.map((given) => planOf({}, given).unfinished)).toEqual([undefined, 'judged', undefined]);
 });
 
-it('the title of a rotation says "without its key" only if a CA is replaced whose key is lost', () => {
+it('the title of a certificate rotation says "without its key" only if it replaces a CA whose key is lost', () => {
   const plans = [planOf({ authority: true }, lost), planOf({ authority: true }), planOf({}, lost)];
   expect(plans.map(({ title }) => title.endsWith('without its key'))).toEqual([true, false, false]);
 });
@@ -131,7 +134,7 @@ it.for<[boolean, Given]>([
   expect(titlesOf({ authority: true }, given).includes("Fetch the nodes' certificates")).toBe(fetches);
 });
 
-it('the preview of a new CA shows a renewal first only after expiry, and a refused request shows no step', () => {
+it('the preview of a CA replacement starts with a renewal only if certificates have expired, and shows no step if the request is refused', () => {
   const hasSecondRound = (given: Given) =>
     previewStepsOf(planOf({ authority: true }, given)).includes('replace the CA');
   expect([{}, { isExpired: true }].map(hasSecondRound)).toEqual([false, true]);

@@ -18,7 +18,7 @@ function planOf(change: TrustChange, given: Partial<Parameters<typeof trustChang
   return trustChange.plan({ clusterId: cluster.clusterId, change }, facts);
 }
 
-it('the preview of a revocation shows its steps and warnings, and the revocation needs no majority', () => {
+it('the preview of revoking a client certificate shows its steps and warnings, and the revocation needs no majority of the hosts', () => {
   const plan = planOf(revocation);
   expect(previewOfPlan(plan)).toMatchObject({
     runs: [...meaning.runs, 'The nodes apply the change without a restart.'],
@@ -28,12 +28,12 @@ it('the preview of a revocation shows its steps and warnings, and the revocation
   expect(plan.lock).toBe('some');
 });
 
-it('a revocation is refused without the CA key, with a remedy', () => {
+it('revoking a client certificate is refused without the CA key, with a suggested fix', () => {
   const remedy = (authority: 'none' | 'withoutKey') => previewOfPlan(planOf(revocation, { authority })).remedies?.[0];
   expect([remedy('none'), remedy('withoutKey')]).toMatchObject([{ kind: 'applyPlan' }, { kind: 'exportKeys' }]);
 });
 
-it('removing a client CA records the skipped nodes, but a revocation does not, since nodes pass it on', () => {
+it('removing a client CA notes which nodes it had to skip, but revoking a certificate does not, since nodes pass revocations on to each other', () => {
   const notes = (change: TrustChange) => planOf(change).steps.some(({ title }) => title.includes('left out'));
   expect([notes({ kind: 'clientCaRemove', fingerprint: 'ab' }), notes(revocation)]).toEqual([true, false]);
 });

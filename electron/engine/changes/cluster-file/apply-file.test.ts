@@ -31,7 +31,7 @@ function orderFor(facts: ClusterFileFacts): ApplyClusterFileRequest {
   return { text: '', source: 'orders.yaml', plan };
 }
 
-describe('applying a cluster file is refused', () => {
+describe("applying a cluster's declarative YAML file is refused", () => {
   const step = (more: Partial<ClusterFilePlanStep>): ClusterFilePlanStep => ({
     title: 'Change',
     begin: async () => [],
@@ -53,7 +53,7 @@ describe('applying a cluster file is refused', () => {
     expect(obstacle(facts, ['node-3', 'node-1'].map(nodeDeletionRisk))).toBeUndefined();
   });
 
-  it('until the outage of any step is accepted', () => {
+  it('until the operator accepts the outage that any of its steps would cause', () => {
     const facts = withObjectionsOf(step({}), step({ stopsWrites: true, risks: [outage] }));
     expect(obstacle(facts)?.kind).toBe('notAgreed');
     expect(obstacle(facts, [outage])).toBeUndefined();
@@ -67,12 +67,12 @@ describe('applying a cluster file is refused', () => {
     },
   );
 
-  it('while a host of the file has not been added to the fleet', () => {
+  it('while a host named in the file has not been registered with Synod', () => {
     const newHosts = [{ name: 'db1', login: 'ops@db1', fingerprint: null }];
     expect(obstacle(factsOf([], { newHosts }))?.kind).toBe('refused');
   });
 
-  it('if its plan has refusals, all of which the failure lists', async () => {
+  it('if the preview found reasons against it, all of which the error lists', async () => {
     const remedies = [{ kind: 'importCa', ca: 'corp' }] as const;
     const facts = factsOf([step({})], { objections: [{ refusals: ['No.'], remedies }, { refusals: ['Never.'] }] });
     await expect(apply(facts, fleetContext())).rejects.toMatchObject({
@@ -93,7 +93,7 @@ it.for([
   ['incomplete', { state: 'failed', failure: { kind: 'hostsLeft' } }],
   ['provisioned', { state: 'succeeded' }],
 ] as const)(
-  'a host that the first step skips fails the apply only if the cluster stays incomplete (it is %s)',
+  "a host that the first step skips makes applying a cluster's YAML file fail only if the cluster stays incomplete (it is %s)",
   async ([lifecycle, end]) => {
     const context = fleetContext();
     const { operations } = context;
@@ -119,7 +119,7 @@ it.for([
   { kind: 'notCleaned', host: 'reachable', isDuty: false, goesOn: false },
   { kind: 'hostsLeft', host: 'away', isDuty: true, goesOn: false },
 ] as const)(
-  'after $kind on a host that is $host, the next step runs: $goesOn',
+  "if a step of applying a cluster's YAML file fails with $kind on a host that is $host, the next step still runs: $goesOn",
   async ({ kind, host, isDuty, goesOn }) => {
     const context = fleetContext();
     const { operations } = context;

@@ -91,7 +91,7 @@ it('a cluster file can set S3 server-side encryption, and turns it off only if i
   expect((await plan(withEntries('s3-sse: off'), stored)).titles).toEqual([expect.not.stringContaining('server-side')]);
 });
 
-it('a cluster file removes receivers, encryption and the backup destination if it says so explicitly', async () => {
+it("a cluster's YAML file removes alert receivers, backup encryption and the backup destination if it says so explicitly", async () => {
   const { titles } = await plan('alerts: {receivers: []}\nbackups: {encrypt-to: [], to: off}');
   expect(titles).toEqual([
     'Alerts: remove mail and remove webhook',
@@ -107,9 +107,9 @@ it.each([
   s3('to: http://s3.test/bucket'),
   'proxy: {url: http://other.test:3128, user: ops}',
   'proxy: {url: http://proxy.test:3128, user: other}',
-])('the stored secret is not reused for %j', (sections) => expect(plan(sections)).rejects.toThrow('secret-file"'));
+])('a cluster file needs a new secret for %j', (sections) => expect(plan(sections)).rejects.toThrow('secret-file"'));
 
-it("a cluster file's plan lists each secret file with the server that gets it, even if nothing changes", async () => {
+it("the preview of applying a cluster's YAML file lists each secret file with the server that will receive the secret, even if nothing changes", async () => {
   const { secretFiles } = await plan(
     mail('smtp: smtp://mail.test, user: ops, secret-file: secret') +
       s3('to: https://other.test/bucket, s3-secret-file: secret'),
@@ -122,13 +122,13 @@ it("a cluster file's plan lists each secret file with the server that gets it, e
   );
 });
 
-it.each(['secret-file', 'ca'])("an oversized file is refused as a mail receiver's %s", async (entry) => {
+it.each(['secret-file', 'ca'])("a huge file is refused as a mail alert receiver's %s", async (entry) => {
   writeFileSync(join(dir, 'large'), '');
   truncateSync(join(dir, 'large'), 200_001);
   await expect(plan(mail(`smtp: smtp://mail.test, user: ops, ${entry}: large`))).rejects.toThrow('too large');
 });
 
-it('a stored webhook token is not reused for another URL, and the plan lists where secret files go', async () => {
+it("a cluster's YAML file cannot reuse a stored webhook token for another URL, and its preview lists which server gets each secret file", async () => {
   const hook = (entries: string) => `alerts: {receivers: [{webhook: https://chat.test/b, ${entries}}]}\n`;
   await expect(plan(hook('bearer: true'))).rejects.toThrow('specify "token-file"');
   await expect(plan(hook('token-file: secret'))).rejects.toThrow('"bearer: true" or "header"');
@@ -143,7 +143,7 @@ it.for([
   ['off', ['Proxy: none']],
   ['http://other.test', ['Proxy: http://other.test']],
   ['{url: http://a.test, except: ".b, ::1/64"}', ['Proxy: http://a.test, except for .b, ::1/64']],
-] as const)('plans a step for the proxy %s only if it differs from the stored proxy', async ([entry, titles]) =>
+] as const)('a cluster file with the proxy %s plans a step only if that is a change', async ([entry, titles]) =>
   expect((await plan(`proxy: ${entry}`)).titles).toEqual(titles),
 );
 

@@ -61,10 +61,10 @@ async function move(generation: number) {
   return store.cluster(clusterId);
 }
 
-it('a host change from a file is refused if the consent of its preview is outdated', async () => {
+it("changing a host through a cluster's YAML file is refused if the cluster has changed since the operator confirmed the preview", async () => {
   await expect(move(2)).rejects.toMatchObject({ failure: { kind: 'consentOutdated' } });
 });
 
-it('a host change from a file leaves the cluster incomplete until the cluster is updated', async () => {
+it("changing a host through a cluster's YAML file marks the cluster as incomplete until the change has been applied to its nodes", async () => {
   expect(await move(1)).toMatchObject({ lifecycle: 'incomplete', wasProvisioned: true });
 });

@@ -36,7 +36,7 @@ it('a cluster file that lists the same hosts in another order plans no membershi
   expect(plan(['a', 'b', 'c'], ['c', { host: 'a', peerPort: 2380 }, 'b'])).toEqual([]);
 });
 
-it('a cluster file replaces unlisted nodes with its new hosts, beginning with the nodes that do not work', () => {
+it("applying a cluster's YAML file replaces the nodes that it no longer lists with its new hosts, beginning with the nodes that do not work", () => {
   expect(plan(['a', 'b', dead('c')], ['d', 'e', 'f', 'g'])).toEqual([
     'replace n3 d',
     'replace n1 e',
@@ -59,7 +59,7 @@ it('a cluster file changes ports and directories after adding nodes, and before 
   expect(plan(['a'], wanted)).toEqual(['add b:/x', 'replace n1 a']);
 });
 
-it('a cluster file continues an interrupted membership change that it still wants, and reverts any other', () => {
+it("applying a cluster's YAML file continues an interrupted membership change that matches the file, and reverts any other", () => {
   const learner = { host: 'd', standing: 'learner', dataFolder: '/x' } as const;
   const wanted = ['a', 'b', 'e', { host: 'd', dataFolder: '/y' }];
   expect(plan(['a', 'b', 'c', learner], wanted)).toEqual(['replace n3 d:/x', 'add e', 'move n4 /y']);
@@ -70,7 +70,7 @@ it('a cluster file continues an interrupted membership change that it still want
   expect(plan([{ host: 'a', moving: { to: '/x' } }], ['a'])).toEqual(['move n1 /x', 'move n1 standard']);
 });
 
-it('a cluster file deletes removed nodes on reachable hosts, but never a former member that it only omits', () => {
+it("applying a cluster's YAML file deletes the nodes that it removes from reachable hosts, but never an earlier ex-member that it merely omits", () => {
   const gone = [
     { host: 'b', standing: 'removed' },
     { ...dead('c'), standing: 'removed' },
@@ -79,7 +79,7 @@ it('a cluster file deletes removed nodes on reachable hosts, but never a former 
   expect(plan(['a', ...gone], ['a'])).toEqual(['remove n2', 'leave n4', 'leave n3']);
 });
 
-it('a cluster file replaces a former member, or a node whose peer port changes, on the same host', () => {
+it("applying a cluster's YAML file puts a new node on the same host in place of an ex-member, or of a node whose peer port changes", () => {
   expect(plan(['a', { host: 'b', standing: 'former' }], ['a', 'b'])).toEqual(['replace n2 b']);
   expect(plan(['a', 'b', 'c'], ['a', 'b', { host: 'c', peerPort: 3380 }])).toEqual(['replace n3 c']);
 });
@@ -89,6 +89,6 @@ it.each<[Node[], boolean]>([
   [[{ host: 'a', clientPort: 3379 }, 'c'], true],
   [[{ host: 'a', peerPort: 3380 }, 'c'], false],
   [['b', 'c'], false],
-])('a change from the hosts a and b to %j drops all endpoints: %s', (wanted, drops) => {
+])('moving a cluster from hosts a and b to %j loses all its client endpoints: %s', (wanted, drops) => {
   expect(dropsAllEndpoints(['a', 'b'].map(presentNode), wanted.map(wantedNode))).toBe(drops);
 });

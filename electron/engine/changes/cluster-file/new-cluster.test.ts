@@ -9,7 +9,7 @@ const node = (host: string, ...ports: number[]) => ({
   listeners: ports.map((port) => ({ port })),
 });
 
-it('a cluster file for a new cluster advises adoption if both ports of a node are already in use', () => {
+it('the YAML file for a new cluster gets the advice to adopt an existing cluster if both ports of a node are already in use', () => {
   expect(alreadyRunningAdvice('orders', [node('db1', 22, 2379)])).toEqual([]);
   const { remedies } = remediesOf(alreadyRunningAdvice('orders', [node('db1', 22), node('db2', 2379, 2380)]));
   expect(remedies).toEqual([{ kind: 'adoptCluster', host: 'db2' }]);

@@ -24,7 +24,7 @@ it('reading a cluster file fills in the defaults of a new cluster for omitted en
   });
 });
 
-it('a cluster file may write its keys in any case and spelling, and use YAML anchors and merges', () => {
+it("a cluster's YAML file may write its field names in any case and spelling style, and use YAML anchors and merges", () => {
   const file = read(`Name: orders
 Place: System
 data_dir: /srv/synod/
@@ -85,7 +85,7 @@ it.each([
   ['name: a\nhosts: a\nsettings:\n  quota: 1,5 GiB', 'line 4: "quota": a comma may mark decimals'],
   ['name: a\nhosts: a\nsettings:\n  heartbeat: 1s', 'line 4: "heartbeat": the election timeout (300 ms) must be'],
   ['name: a\nhosts: a\n---\nname: b', 'line 3: a file can contain only one cluster.'],
-])('refuses %j with the line and the cause', (text, message) => expect(refusal(text)).toContain(`f.yaml, ${message}`));
+])('the cluster file %j fails with its line', (text, message) => expect(refusal(text)).toContain(`f.yaml, ${message}`));
 
 it('a password in a cluster file is refused, and the error does not repeat it', () => {
   const message = refusal('name: a\nhosts:\n  - name: a\n    password: hunter2');
@@ -93,7 +93,7 @@ it('a password in a cluster file is refused, and the error does not repeat it', 
   expect(message).not.toContain('hunter2');
 });
 
-it.each(['|', '>-'])('refuses a private key in place of its path without repeating it: %s', (style) => {
+it.each(['|', '>-'])('a private key pasted into a cluster file is refused, not echoed: %s', (style) => {
   const text = `name: a\nhosts:\n- name: a\n  key: ${style}\n    -----BEGIN OPENSSH PRIVATE KEY-----\n    hunter2`;
   expect(refusal(text)).toBe('f.yaml, line 4: "key": specify the path of the key, not the key itself.');
 });

@@ -52,7 +52,7 @@ it.for<[number, string, AcceptedRisks]>([
   [2, 'restart', [{ kind: 'interruption' }]],
   [1, 'restart', []],
 ])(
-  'an apply to %i voters that need a %s is refused before the lock, with %j accepted',
+  '`cluster apply` on %i voters that need a %s is refused before it locks the hosts, if the accepted risks are only %j',
   async ([voters, change, risks]) => {
     expect(await apply(voters, { change }, risks)).toEqual({ failure: 'notAgreed', isLocked: false });
   },
@@ -63,11 +63,14 @@ it.for<[number, string, AcceptedRisks]>([
   [1, 'restart', [{ kind: 'interruption' }]],
   [2, 'update', []],
   [3, 'restart', []],
-])('an apply to %i voters that need a %s takes the lock, with %j accepted', async ([voters, change, risks]) => {
-  expect(await apply(voters, { change }, risks)).toEqual({ failure: undefined, isLocked: true });
-});
+])(
+  '`cluster apply` on %i voters that need a %s goes on to lock the hosts, if the accepted risks are %j',
+  async ([voters, change, risks]) => {
+    expect(await apply(voters, { change }, risks)).toEqual({ failure: undefined, isLocked: true });
+  },
+);
 
-it('an apply to a host with a later release than the stored one is refused until the downgrade is accepted', async () => {
+it('`cluster apply` on a host that runs a later release than the console has stored is refused until the operator accepts the downgrade', async () => {
   const found = { change: 'update', release: '0.9.0-abc' };
   expect(await apply(3, found, [])).toEqual({ failure: 'downgradeNotAccepted', isLocked: false });
   expect(await apply(3, found, [{ kind: 'downgrade', subject: '0.9.0' }])).toMatchObject({ isLocked: true });

@@ -14,20 +14,20 @@ const consoleWith = ({ isReachable }: { isReachable: boolean }) =>
     port: { isReachable: () => isReachable, gather: () => Promise.reject(new Error('connection refused')) },
   }) as unknown as ProvisioningDeps;
 
-it('a console that reaches no host refuses to take an unencrypted backup', async () => {
+it('an admin console that cannot reach any host to check the encryption settings refuses to take an unencrypted backup', async () => {
   await expect(confirmedRecipients(consoleWith({ isReachable: false }), clusterWith([]))).rejects.toMatchObject({
     failure: { kind: 'refused', message: expect.stringContaining('No host of orders responds') as string },
   });
 });
 
-it('a console that reaches no host encrypts a backup to the keys that it knows', async () => {
+it('an admin console that reaches no host encrypts a backup to the public keys that it has stored', async () => {
   expect(await confirmedRecipients(consoleWith({ isReachable: false }), clusterWith(['age1a']))).toEqual(['age1a']);
 });
 
-it('a console that reaches a host takes an unencrypted backup if no encryption key is set', async () => {
+it('an admin console that reaches a host takes an unencrypted backup if no encryption key is set', async () => {
   expect(await confirmedRecipients(consoleWith({ isReachable: true }), clusterWith([]))).toEqual([]);
 });
 
-it('a console that reaches no host still saves a scheduled backup', async () => {
+it('an admin console that reaches no host can still save a copy of a scheduled backup, without any encryption key', async () => {
   expect(await configuredRecipients(consoleWith({ isReachable: false }), clusterWith([]))).toEqual([]);
 });

@@ -38,7 +38,7 @@ it('a backup settings change keeps the settings that it does not name', () => {
   });
 });
 
-it('parses a retention such as "48h, 2W", and rejects malformed ones', () => {
+it('a backup retention such as "48h, 2W" is parsed, and a malformed one is rejected', () => {
   expect(parseRetention('48h, 2W')).toEqual({ hours: 48, days: 0, weeks: 2 });
   expect(['', ',', '7', '3m', '1001d', '1d,1d'].map(parseRetention)).toEqual([null, null, null, null, null, null]);
 });
@@ -53,7 +53,7 @@ function outcomeOf(change: BackupSettingsChange, stored: Partial<StoredCluster> 
     .outcome({} as ClusterStepContext) as string;
 }
 
-it('the outcome of a backup settings change names the destination, and what is needed before backups start', () => {
+it('the success message for changing the backup settings names the destination, and what is needed before backups start', () => {
   expect(outcomeOf(folder('/mnt/b'))).toMatch(
     /^Backups of \S+ are not encrypted, and are sent to \/mnt\/b\. Synod keeps .* backups\./,
   );
@@ -63,7 +63,7 @@ it('the outcome of a backup settings change names the destination, and what is n
   expect(outcomeOf({}, { lastApplied })).toContain('until you apply');
 });
 
-it('the outcome of changing the backup destination says that files already sent stay at the old one', () => {
+it('the success message for changing the backup destination says that files already sent stay at the old one', () => {
   for (const change of [folder('/mnt/b'), { store: null }])
     expect(outcomeOf(change)).toContain(`Files already sent to ${store.url} stay there`);
   expect(outcomeOf({ store })).not.toContain('stay there');

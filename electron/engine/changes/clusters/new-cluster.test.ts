@@ -48,7 +48,7 @@ function setUp(stored: SeedFile | null = null) {
   return { deps, seeds, begin };
 }
 
-it('a restore as a new cluster continues the cluster that the same request left unfinished', async () => {
+it('repeating an unfinished restore of a backup into a new cluster continues with the cluster that the first attempt created', async () => {
   const { deps, seeds, begin } = setUp(seed);
   deps.store.putCluster({ ...storedExample, lifecycle: 'incomplete' });
   await restoreAsNewCalls.begin(deps, { order: request });
@@ -65,7 +65,7 @@ it.for<{ cluster?: Partial<StoredCluster>; stored?: Partial<SeedFile> | null; gi
   { given: { name: 'other' } },
   { given: { hostIds: ['h1', 'h3'] } },
 ])(
-  'a restore as a new cluster refuses an existing cluster that differs by %j',
+  'restoring a backup into a new cluster refuses to continue with an existing cluster that differs by %j',
   async ({ cluster, stored = {}, given }) => {
     const { deps } = setUp(stored && { ...seed, ...stored });
     deps.store.putCluster({ ...storedExample, lifecycle: 'incomplete', ...cluster });
@@ -73,7 +73,7 @@ it.for<{ cluster?: Partial<StoredCluster>; stored?: Partial<SeedFile> | null; gi
   },
 );
 
-it("concurrent restores as the same new cluster are refused before they overwrite the first's snapshot", async () => {
+it("a second concurrent restore into the same new cluster is refused before it overwrites the first restore's snapshot", async () => {
   const { deps, seeds } = setUp();
   const ends = await Promise.allSettled(
     ['first', 'second', 'third'].map((path) => restoreAsNewCalls.begin(deps, { order: { ...request, path } })),

@@ -41,8 +41,8 @@ function workOn(cluster: StoredCluster, { isTaken = false } = {}) {
 
 const titlesOf = ({ steps }: { steps: readonly { title: string }[] }) => steps.map(({ title }) => title);
 
-describe('applying a cluster plan', () => {
-  it('makes all its checks before the first step that needs the lock of a majority', () => {
+describe("applying a cluster's configuration to its hosts", () => {
+  it('makes all its checks before the first step that needs a majority of the hosts to be locked', () => {
     const plan = planApply({ agreed }, factsOf());
     const firstChange = plan.steps.findIndex(({ effect }) => effect !== 'none');
     expect(plan).toMatchObject({ lock: 'byStep', audit: { plan: 'abcd' } });
@@ -71,14 +71,14 @@ describe('applying a cluster plan', () => {
     expect(runs.map((line) => line.split(' ')[0])).toEqual(verbs);
   });
 
-  it('shows that it deletes an abandoned node', () => {
+  it('shows in its preview that it deletes a node left over from an abandoned change', () => {
     const leftovers = [{ ...nodes[0]!.member, isAbandoned: true as const }];
     expect(previewStepsOf(planApply({ agreed }, { ...factsOf(), leftovers }))).toContain(
       'remove the abandoned node node-1 with its data',
     );
   });
 
-  it("upgrades to this build's release", () => {
+  it('upgrades the nodes to the release of the program that runs it', () => {
     expect(planApply({}, factsOf()).cluster.releaseVersion).toBe('now');
   });
 
@@ -86,10 +86,13 @@ describe('applying a cluster plan', () => {
     [0, true, false],
     [1, true, true],
     [0, false, true],
-  ] as const)('with %i changes and a current record: %s, needs the lock: %s', async ([changes, isRecorded, needs]) => {
-    const rollout = { changes, isRecorded, claim: { take: async () => true } } as unknown as Rollout;
-    expect(await lockClusterIfNeeded.run(rollout)).toBe(needs);
-  });
+  ] as const)(
+    "with %i changes (hosts' copy of the configuration is current: %s) locks the hosts: %s",
+    async ([changes, isRecorded, needs]) => {
+      const rollout = { changes, isRecorded, claim: { take: async () => true } } as unknown as Rollout;
+      expect(await lockClusterIfNeeded.run(rollout)).toBe(needs);
+    },
+  );
 
   it('is complete only after a quorum has taken a write', () => {
     const last = ['Wait for a quorum', 'Write a key and read it from every node', 'Mark the cluster as provisioned'];
@@ -99,18 +102,21 @@ describe('applying a cluster plan', () => {
   it.for([
     [true, 'ends'],
     [false, undefined],
-  ] as const)('ends a stored restore or recovery only if its generation has served: %s', ([hasServed, unfinished]) => {
-    const generation = { number: 2, startedAtUnixMs: NOW };
-    const begun = { generation, order: { generation, command: { kind: 'recover' } }, beginnings: [{ hasServed }] };
-    expect(planApply({}, factsOf(begun as Partial<StoredCluster>)).unfinished).toBe(unfinished);
-  });
+  ] as const)(
+    'may complete an interrupted restore or recovery only if the restored cluster has served clients: %s',
+    ([hasServed, unfinished]) => {
+      const generation = { number: 2, startedAtUnixMs: NOW };
+      const begun = { generation, order: { generation, command: { kind: 'recover' } }, beginnings: [{ hasServed }] };
+      expect(planApply({}, factsOf(begun as Partial<StoredCluster>)).unfinished).toBe(unfinished);
+    },
+  );
 
   it.for([
     ['provisioned', false, { lifecycle: 'provisioned', releaseVersion: 'earlier' }],
     ['provisioned', true, { lifecycle: 'incomplete', releaseVersion: 'now' }],
     ['provisioning', false, { lifecycle: 'incomplete' }],
   ] as const)(
-    'that fails on a %s cluster restores the stored state only if it had no lock (locked: %s)',
+    'that fails on a %s cluster reverts the locally stored configuration only if it had not locked the hosts (locked: %s)',
     ([lifecycle, isTaken, left]) => {
       const plan = planApply({}, factsOf({ lifecycle }));
       const { store, work } = workOn(plan.cluster, { isTaken });
@@ -119,13 +125,13 @@ describe('applying a cluster plan', () => {
     },
   );
 
-  it('starts stopped nodes, unless it only propagates the change of a host', () => {
+  it("starts stopped nodes, unless it only passes on a change of one host's settings", () => {
     const leaves = 'Leave nodes alone that were stopped on purpose';
     expect(titlesOf(planApply({}, factsOf()))).not.toContain(leaves);
     expect(titlesOf(propagateHostChange.plan({ clusterId, title: 'Move', moves: true }, factsOf()))).toContain(leaves);
   });
 
-  it('has no changing step after a host change that keeps the node addresses', () => {
+  it('has no step that changes anything after an edit of a host that keeps the node addresses', () => {
     const { steps } = propagateHostChange.plan({ clusterId, title: 'Rename', moves: false }, factsOf());
     expect(steps.map(({ effect }) => effect)).toEqual([undefined]);
   });
@@ -137,7 +143,7 @@ describe('creating a cluster', () => {
   it.for([
     [true, 'abcd'],
     [false, null],
-  ] as const)('must match an earlier plan only if that plan was agreed: %s', ([isAgreed, hash]) => {
+  ] as const)('must match an earlier preview only if the user confirmed it: %s', ([isAgreed, hash]) => {
     expect(createClusterChange.plan({ planned: agreed, isAgreed }, facts).audit?.plan).toBe(hash);
   });
 
@@ -154,7 +160,7 @@ describe('destroying a cluster', () => {
   const planOf = (changed: Partial<StoredCluster>) =>
     destroyClusterChange.plan({ clusterId }, { before: { ...orders, ...changed }, status, nodes });
 
-  it("needs the cluster's name as confirmation, and the lock on the reachable hosts", () => {
+  it("needs the cluster's name as confirmation, and locks the reachable hosts against other operations", () => {
     expect(planOf({})).toMatchObject({
       risks: [{ kind: 'deletion', subject: 'orders' }],
       touches: DATA_REPLACEMENT_SCOPE,
@@ -167,7 +173,7 @@ describe('destroying a cluster', () => {
     [{ lifecycle: 'provisioned' }, 'provisioned'],
     [{ lifecycle: 'destroying', beforeDestroy: 'incomplete' }, 'incomplete'],
     [{ lifecycle: 'destroying' }, undefined],
-  ] as const)('in the state %o stores %s as the lifecycle to restore if abandoned', ([before, beforeDestroy]) => {
+  ] as const)('in the state %o remembers %s as the state to return to if abandoned', ([before, beforeDestroy]) => {
     expect(planOf(before).cluster).toMatchObject({ lifecycle: 'destroying', beforeDestroy });
   });
 
@@ -207,14 +213,14 @@ describe('destroying a cluster', () => {
     });
   });
 
-  it('is refused if the typed name is wrong, or if the consent is for another generation', () => {
+  it('is refused if the typed name is wrong, or if the cluster was restored or recovered since the operator confirmed', () => {
     const plan = planOf({});
     const consents = [plan.consent, plan.consent && { ...plan.consent, generation: 2 }];
     expect(consents.map((consent) => callFailure(plan, consent)?.kind)).toEqual([undefined, 'consentOutdated']);
     expect(callFailure(plan, undefined, [{ kind: 'deletion', subject: 'ordres' }])?.kind).toBe('notConfirmed');
   });
 
-  it('leaves the cluster unchanged if it fails to get the lock', () => {
+  it('leaves the cluster unchanged if it fails to lock the hosts against other operations', () => {
     const plan = planOf({});
     const { store, work } = workOn(plan.cluster);
     plan.onFailure?.(work, error);
@@ -225,7 +231,7 @@ describe('destroying a cluster', () => {
     ['provisioned', 'provisioned'],
     [undefined, 'incomplete'],
   ] as const)(
-    'that began in the lifecycle %s leaves the cluster %s when it is abandoned',
+    'that was in the state %s returns it to the state %s if the destruction is abandoned',
     async ([beforeDestroy, lifecycle]) => {
       const context = fleetContext() as unknown as ProvisioningDeps;
       const cluster = { ...orders, lifecycle: 'destroying', beforeDestroy } as const;
@@ -237,7 +243,7 @@ describe('destroying a cluster', () => {
   );
 });
 
-it('a rolling restart needs the lock of a majority, and makes its checks before it stops a node', () => {
+it('a rolling restart must lock a majority of the hosts against other operations, and makes its checks before it stops a node', () => {
   const { lock, steps } = rollingRestartChange.plan(
     { clusterId },
     { cluster: orders, status, nodes: [], skipped: [], pending: [] },

@@ -34,7 +34,7 @@ function holding(fault: Fault, slots: readonly number[]): ObservedCluster {
   };
 }
 
-it('with one node stopped, only the faults that slow a second node down keep the quorum', () => {
+it('with one of three nodes stopped, the preview predicts a quorum only for injected faults that merely slow a second node down', () => {
   const { harmless, stopping } = Object.groupBy(faultKinds, (kind) =>
     reported(oneStopped, faultFields(kind, {})).after.writable ? 'harmless' : 'stopping',
   );
@@ -51,21 +51,21 @@ it.each<Fault>([{ kind: 'stalledDisk' }, { kind: 'failingDisk' }, { kind: 'crash
   },
 );
 
-it('the health says that writes have stopped if a fault stalls the disks of a majority', () => {
+it("the cluster's health says that writes have stopped if an injected fault stalls the disks of a majority", () => {
   expect(healthOf(clusterStatusOf(holding({ kind: 'stalledDisk' }, [2, 3])))).toMatchObject({
     headline: 'Writes have stopped.',
     detail: expect.stringContaining('node-2 and node-3 are disabled by an injected fault (stalled disk)'),
   });
 });
 
-it('the quorum is unknown if delays add up to the election timeout, or most heartbeats are lost', () => {
+it("a fault's preview cannot predict a quorum if injected delays add up to the election timeout, or most heartbeats are lost", () => {
   const slow: Fault = { kind: 'slowLinks', links: allLinks, delayMs: 100, jitterMs: 0 };
   expect(reported(whole, slow).after.writable).toBe(true);
   expect(reported(holding(slow, [1, 2, 3]), slow).after.writable).toBe(null);
   expect(reported(whole, { kind: 'lossyLinks', links: allLinks, lossRatio: 0.5 }).after.writable).toBe(null);
 });
 
-it('a fault is refused on nodes that cannot apply it', () => {
+it('injecting a fault is refused on nodes that cannot apply it', () => {
   expect(reported(oneStopped, { kind: 'kill', nodeIds: [nodeIdOf(3)] }).refusals).toEqual([
     'node-3 is stopped, so the fault cannot be injected there.',
   ]);
@@ -74,13 +74,13 @@ it('a fault is refused on nodes that cannot apply it', () => {
   );
 });
 
-it('a power cut skips a stopped node, and warns of its limits without root', () => {
+it('the preview of a simulated power cut skips a stopped node, and warns that the simulation is limited without root', () => {
   const { runsOnHosts, refusals, warnings } = reported(oneStopped, { kind: 'powerCut' });
   expect([runsOnHosts.map(({ host }) => host), refusals]).toEqual([['host-1', 'host-2'], []]);
   expect(warnings.join()).toContain('without root');
 });
 
-it('the quorum is unknown if it needs a disk whose syncs take seconds', () => {
+it("a fault's preview cannot predict a quorum if the quorum needs a node whose fsyncs take seconds", () => {
   const slow = { kind: 'slowDisk', delayMs: 10_000 };
   expect(reported(whole, slow).after.writable).toBe(true);
   expect(reported(oneStopped, slow).after.writable).toBe(null);
@@ -102,9 +102,12 @@ it.each([
   [whole, { kind: 'resetClients' }, 'inside the node'],
   [withRoot, { kind: 'cutClients', clients: ['DB9'] }, 'db9 is known as 192.0.2.9 and fd00::9.'],
   [withRoot, { kind: 'cutClients', clients: ['lab8'] }, 'usually connect from 127.0.0.1'],
-])('the preview of a client fault says where it acts and on which addresses (%#)', (observed, fields, words) => {
-  expect(reported(observed, fields).warnings.join()).toContain(words);
-});
+])(
+  'the preview of a fault on client connections says where it acts and on which addresses (%#)',
+  (observed, fields, words) => {
+    expect(reported(observed, fields).warnings.join()).toContain(words);
+  },
+);
 
 it.each([
   [whole, { kind: 'dropPackets' }, 'needs root'],
@@ -112,16 +115,16 @@ it.each([
   [whole, faultFields('loseClientPackets', {}), 'needs root'],
   [withRoot, { ...faultFields('slowClients', {}), actsIn: 'kernel' }, 'cannot be injected in the kernel'],
   [withRoot, { kind: 'cutClients', clients: ['192.0.2.300'] }, '"192.0.2.300" is neither'],
-])('a network fault is refused if it cannot act as requested (%#)', (observed, fields, words) => {
+])('a network fault is not injected if it cannot act as requested (%#)', (observed, fields, words) => {
   expect(reported(observed, fields).refusals.join()).toContain(words);
 });
 
-it('the preview counts a link whose packets are dropped in one direction as cut in both', () => {
+it("a fault's preview counts a connection between nodes whose packets are dropped in one direction as cut in both", () => {
   const { cutLinks, after } = reported(withRoot, { kind: 'dropPackets', links: [1, 3].map((to) => ({ from: 2, to })) });
   expect([cutLinks.length, after.working]).toEqual([4, 2]);
 });
 
-it('writes may stop if a client fault leaves no running node for clients', () => {
+it('the preview of cutting client connections says that writes may stop if clients could then reach no running node', () => {
   const cut = { kind: 'cutClients', nodeIds: [1, 2].map(nodeIdOf) };
   const thirdCut = holding({ kind: 'cutClients', clients: [], networks: ['::/0'], actsIn: 'node' }, [3]);
   expect([whole, oneStopped, thirdCut].map((one) => reported(one, cut).after.writable)).toEqual([true, null, null]);

@@ -20,7 +20,7 @@ const seenAt = (address: string) =>
     port: 22,
   });
 
-it("a client fault is refused for a host that has only a name that the node's host cannot resolve", async () => {
+it("injecting a fault on the traffic from a client machine is refused if the node's host cannot resolve that machine's name", async () => {
   expect(await seenAt('192.0.2.9')).toEqual(['192.0.2.9']);
   expect(await seenAt('known.example')).toEqual(['known.example']);
   await expect(seenAt('unknown.example')).rejects.toThrow('cannot resolve db9 (unknown.example)');

@@ -13,11 +13,11 @@ it.for([
     'The silence for alerts of orders about db1 was removed. Still silenced: the whole cluster.',
   ],
   [null, [ofAll, { ...ofHost, untilUnixMs: 1 }], 'The silence for alerts of orders was removed.'],
-] as const)('the outcome of ending a silence names the silences that remain (%#)', ([hostId, silences, says]) => {
+] as const)('unmuting alerts reports which other alert silences remain (%#)', ([hostId, silences, says]) => {
   expect(describeAlertChange({ kind: 'silence', forMs: null, hostId }, { ...context, silences }).outcome).toBe(says);
 });
 
-it('a change of the proxy keeps the stored password only for the same proxy and user', () => {
+it('changing the proxy for alerts keeps the stored password only for the same proxy and user', () => {
   const proxy = { url: 'http://proxy.test', user: 'ops', except: [] };
   const present = withProxy({ duties: {}, secrets: {} }, { ...proxy, password: 'hush' });
   expect(present.duties).toEqual({ proxy });

@@ -22,14 +22,14 @@ function after(changes: AlertChange[], present: WantedDuties = NO_DUTIES, nowUni
   return { ...edited, ...edited.duties.alerts, title, outcome: outcome(edited) };
 }
 
-it('alert changes apply in order, and removing a receiver removes its secrets', () => {
+it('edits of the alert settings apply in order, and removing an alert receiver removes its secrets', () => {
   const { title, receivers, secrets } = after([add('a', 'hush'), add('b'), { kind: 'remove', name: 'a' }]);
   expect([title, receivers]).toMatchObject(['Change the alerts of orders', [{ name: 'b' }]]);
   expect(Object.values(secrets)).toEqual(['https://chat.test/b']);
   expect(Object.keys(after([add('a'), add('b')]).secrets)).toHaveLength(2);
 });
 
-it('an alert change is refused for a duplicate name, too many receivers, or an unknown receiver or host', () => {
+it('an edit of the alert settings is refused for a duplicate receiver name, too many receivers, or an unknown receiver or host', () => {
   const most = Array.from({ length: MAX_ALERT_RECEIVERS }, (_, at) => add(`r${at}`));
   expect(after(most).receivers).toHaveLength(MAX_ALERT_RECEIVERS);
   expect(() => after([...most, add('a')])).toThrow('which is the maximum');
@@ -38,7 +38,7 @@ it('an alert change is refused for a duplicate name, too many receivers, or an u
   expect(() => after([{ kind: 'silence', hostId: 'h-other', forMs: 1 }])).toThrow('has no node');
 });
 
-it('the silences of a cluster and of a host are stored separately, and expired ones are dropped', () => {
+it('alert silences for a whole cluster and for one host are stored separately, and expired ones are dropped', () => {
   const both = after([
     { kind: 'silence', hostId, forMs: 10 },
     { kind: 'silence', hostId: null, forMs: 20 },
@@ -52,13 +52,13 @@ it('the silences of a cluster and of a host are stored separately, and expired o
   expect(after([add('a')], both, 110).silences).toEqual([{ untilUnixMs: 120 }]);
 });
 
-it('an alert change keeps the settings that it does not name', () => {
+it('an edit of the alert settings keeps the settings that it does not name', () => {
   const settings = { afterMs: 20_000, consoleUrl: 'https://console.test' };
   const present = after([{ kind: 'configure', ...settings }], { duties: { backups: {} }, secrets: {} });
   expect(after([{ kind: 'configure' }], present).duties).toMatchObject({ alerts: settings, backups: {} });
   expect(after([{ kind: 'configure', consoleUrl: null }], present).consoleUrl).toBeUndefined();
 });
 
-it('the outcome of adding an alert receiver names the receiver', () => {
+it('the success message for adding an alert receiver names the receiver', () => {
   expect(after([add('a')]).outcome).toBe('The nodes of orders send alerts to a.');
 });
