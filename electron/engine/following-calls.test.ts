@@ -51,7 +51,7 @@ async function outcomeWhileBehind(path: string[], input: object): Promise<string
 
 const all = callsIn(contract);
 
-it('each call about a cluster is refused while the console is behind, unless it declares otherwise', async () => {
+it("each admin API call about a cluster is refused while the console lacks another console's changes to it, unless the call is declared exempt", async () => {
   const refused = new Set<string>();
   for (const { path, schema } of all) {
     const name = path.join('.');
@@ -76,7 +76,7 @@ it.for([
   [{ kind: 'clusterRestart', clusterId: 'c-00000002' }, 'answers at once'],
   [{ kind: 'usersChange', clusterId, change: { kind: 'authDisable' } }, 'answers at once'],
   [{ kind: 'hostFix', hostId: 'h-00000001' }, 'answers at once'],
-] as const)('while the console is behind, the preview or run of %j %s', async ([request, outcome]) => {
+] as const)('on a console with outdated cluster state, previewing or running %j %s', async ([request, outcome]) => {
   expect(await outcomeWhileBehind(['changes', 'preview'], request)).toBe(outcome);
   expect(await outcomeWhileBehind(['changes', 'run'], { request })).toBe(outcome);
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parseProbedDisks, diskWriteProbeScript } from './check-in-place.ts';
 
-describe.skipIf(process.platform !== 'linux')('the test of the disks before a replacement', () => {
+describe.skipIf(process.platform !== 'linux')('the disk test before replacing a node on the same host', () => {
   let root = '';
   const at = (name: string) => join(root, name);
   /** `sync`: shell code that stands in for the program. */
@@ -23,19 +23,19 @@ describe.skipIf(process.platform !== 'linux')('the test of the disks before a re
   });
   afterEach(() => rmSync(root, { recursive: true, force: true }));
 
-  it('the probe counts the space that the old data frees, and leaves no files', () => {
+  it('counts the space that deleting the old data frees, and leaves no files', () => {
     const found = probed(null);
     expect(found).toMatchObject({ hanging: null, isNewWritable: true });
     expect(found.freedBytes).toBeGreaterThan(0);
     expect([readdirSync(at('old')), readdirSync(at('new'))]).toEqual([['data'], []]);
   });
 
-  it('the probe reports failing writes only on the new disk', () => {
+  it('reports the new disk as unwritable if writes fail there, but not if they fail on the old disk', () => {
     expect(probed('case $1 in */old/*) false ;; esac').isNewWritable).toBe(true);
     expect(probed('case $1 in */new/*) false ;; esac').isNewWritable).toBe(false);
   });
 
-  it('the probe returns while a write still hangs, and names that disk', () => {
+  it('returns while a test write still hangs, and names that disk', () => {
     expect(probed('while [ -e "$1" ]; do sleep 0.1; done', 0.2).hanging).toBe('old');
   });
 });

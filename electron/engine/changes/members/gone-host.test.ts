@@ -93,7 +93,7 @@ const failureOf = (work: Promise<void>) =>
     (error: unknown) => (error instanceof FailureError ? error.failure : null),
   );
 
-it('a host with an active member cannot be forgotten, and the remedies say how to free it', async () => {
+it('a host with an active cluster member cannot be removed from the inventory, and the error says how to free it', async () => {
   const failure = await failureOf(forget(2));
   expect(failure).toMatchObject({ kind: 'hostInUse' });
   // The remedies must first name what makes the refused call work.
@@ -106,7 +106,7 @@ it('a host with an active member cannot be forgotten, and the remedies say how t
   expect(failure?.nextStep).not.toContain('destroy');
 });
 
-it('an unreachable host whose node was replaced is forgotten once its name is typed; the cluster stays', async () => {
+it('an unreachable host whose node was replaced is removed from the inventory once its name is typed, and the cluster stays', async () => {
   putNode(2, true);
   expect(await failureOf(forget(2, null))).toMatchObject({ kind: 'notConfirmed' });
   answering.add(hostOf(2).hostId);
@@ -117,7 +117,7 @@ it('an unreachable host whose node was replaced is forgotten once its name is ty
   expect(forgotten).toEqual([]);
 });
 
-it('the host of a former member cannot be forgotten while the recovery can be abandoned', async () => {
+it('the host of a node dropped by a disaster recovery cannot be removed from the inventory while that recovery can be abandoned', async () => {
   putNode(2, true);
   const order = {
     command: { kind: 'recover', without: [] },
@@ -129,7 +129,7 @@ it('the host of a former member cannot be forgotten while the recovery can be ab
   expect(await failureOf(forget(2))).toMatchObject({ kind: 'unfinishedChange' });
 });
 
-it('a partly destroyed cluster is forgotten together with the last of its hosts', async () => {
+it('a partly destroyed cluster is removed from the inventory together with the last of its hosts', async () => {
   store.putCluster({ ...cluster, lifecycle: 'destroying' });
   await forget(1);
   await forget(2);
@@ -138,7 +138,7 @@ it('a partly destroyed cluster is forgotten together with the last of its hosts'
   expect(forgotten).toEqual([cluster.clusterId]);
 });
 
-it('a forgotten host that returns gets its nodes back as leaving, so that they can be deleted', async () => {
+it('a host that is added to the inventory again gets its old nodes listed as leaving their cluster, so that they can be deleted', async () => {
   putNode(2, true);
   await forget(2);
   store.removeHost(hostOf(2).hostId);
@@ -150,7 +150,7 @@ it('a forgotten host that returns gets its nodes back as leaving, so that they c
   expect(restoreOrphanedNodes(store, returned)).toEqual([]);
 });
 
-it('a returned host is recognised by the path of its home if the inode has changed', async () => {
+it('a host that is added to the inventory again is recognised by the path of its home directory if the inode has changed', async () => {
   const withHome = (home: string, homeInode: string): StoredHost => ({
     ...hostOf(2),
     place: { machineId: 'machine-2', bootId: 'b', homeDevice: '1', homeInode },
@@ -165,7 +165,7 @@ it('a returned host is recognised by the path of its home if the inode has chang
   expect(store.listLeaving(cluster.clusterId)).toMatchObject([{ name: 'node-2' }]);
 });
 
-it('a cluster that was destroyed without the host is restored under a free name when the host returns', async () => {
+it('a cluster that was destroyed while a host was gone is listed again, under an unused name, when that host returns with its leftover node', async () => {
   store.putCluster({ ...cluster, lifecycle: 'destroying' });
   await forget(2);
   store.removeCluster(cluster.clusterId);
@@ -179,7 +179,7 @@ it.for([
   ['/state/lab', []],
   ['/state/la', [cluster.clusterId]],
 ] as const)(
-  'a returned host restores its cluster only if its home was not in the deleted directory %s',
+  "a host that is added to the inventory again brings its cluster's entry back only if its home was not in the deleted directory %s",
   ([deleted, recalled]) => {
     const host = { ...hostOf(2), facts: { home: '/state/lab/host-2' } as StoredHost['facts'] };
     rememberOrphanedNodes(store, host, store.listMembersOnHost(host.hostId));

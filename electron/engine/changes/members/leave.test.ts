@@ -11,7 +11,7 @@ it.for([
   [{ hasStoodDown: true }, false, 'consentOutdated'],
   [{ hasStoodDown: false, isRival: true }, false, null],
 ] as const)(
-  'removing a former member shown as %j (still in its old generation: %s) fails with %s',
+  'deleting a former member that the preview showed as %j (still on its pre-recovery data: %s) gives the error %s',
   async ([former, isOld, kind]) => {
     const host = { ...nodes[1]!.host, facts: { home: '/home/ops' } };
     const member = { ...nodes[1]!.member, isLeaving: true, former };

@@ -96,13 +96,13 @@ describe('the steps of a membership change', () => {
     expect(titles.filter((title) => title === first || title === second)).toEqual([first, second]);
   });
 
-  it('declare the stop of a node whose data moves, so that the runner performs it', () => {
+  it('declare that a node must stop while its data moves, and leave the stop to the code that runs the steps', () => {
     expect(planOf(move('/srv')).steps.flatMap(({ stops }) => stops ?? [])).toEqual([
       { nodeId: nodeIdOf(1), verb: 'stop' },
     ]);
   });
 
-  it.each([remove(1), replace(1, 9), replace(1, 1)])('check the consent again before a node leaves: %j', (change) => {
+  it.each([remove(1), replace(1, 9), replace(1, 1)])('recheck the approval before a node leaves: %j', (change) => {
     const { steps } = planOf(change);
     expect(steps.filter(({ effect }) => effect === 'stopsVoter').map(({ title }) => title)).toEqual(leave);
     expect(steps.filter(({ checkConsent }) => checkConsent).map(({ title }) => title)).toEqual(leave);
@@ -129,7 +129,7 @@ describe('the steps of a membership change', () => {
     expect(left.map(({ length }) => length)).toEqual([5, 3, 3, 1]);
   });
 
-  it('are the lines of the preview', () => {
+  it('are exactly what its preview lists', () => {
     expect(previewOf(remove(2)).runs).toEqual([
       'transfer leadership if node-2 is the leader',
       'remove node-2 from the configuration',
@@ -140,7 +140,7 @@ describe('the steps of a membership change', () => {
   });
 });
 
-describe('the consent and the risks of a membership change', () => {
+describe('the approval that a membership change asks of the operator, and its risks,', () => {
   it('include the name of a node whose data is deleted', () => {
     const names = [add, remove(2), replace(3, 9), move('/srv')].map(
       (change) => planOf(change).risks?.find(({ kind }) => kind === 'deletion')?.subject,
@@ -152,7 +152,7 @@ describe('the consent and the risks of a membership change', () => {
     expect(planOf(remove(2)).consent).toMatchObject({ serving: [nodeIdOf(1), nodeIdOf(3)], outage: false });
   });
 
-  it('include an outage only if the quorum needs the node that moves', () => {
+  it('include an outage only if the quorum needs the node whose data is moved', () => {
     expect(planOf(move('/srv')).consent).toMatchObject({ outage: false });
     expect(planOf(move('/srv'), { voters: 3, change: { 3: down } }).consent).toMatchObject({ outage: true });
     expect(previewOf(move('/srv')).risks).toBeUndefined();
@@ -161,7 +161,7 @@ describe('the consent and the risks of a membership change', () => {
 });
 
 describe('a membership change is refused', () => {
-  it('without a quorum, except for a move', () => {
+  it("without a quorum, unless it only moves a node's data directory", () => {
     const lost = { voters: 3, change: { 2: down, 3: down } };
     expect(refusalsOf(add, lost)).toContain('has no quorum now');
     expect(refusalsOf(move('/srv'), lost)).toBe('');
@@ -186,7 +186,7 @@ describe('a membership change is refused', () => {
     expect(refusalsOf(move('/srv'), undefined, { stored })).toBe('');
   });
 
-  it('if it would copy data that the node refuses, unless that move has begun', () => {
+  it('if it would move data that the node refuses to start on, unless that move has begun', () => {
     const refusing = { service: { state: 'failed', exitReason: 'dataRefused' }, sample: false } as const;
     const example = { voters: 3, leader: 2, change: { 1: refusing } };
     const stored = { moving: { from: null, to: '/srv', isCopied: true } };
@@ -199,12 +199,12 @@ describe('a membership change is refused', () => {
     expect(refusalsOf(move('/srv'), undefined, { stored: { isLeaving: true } })).toContain('was removed');
   });
 
-  it('with no other reason given, if another console has changed the cluster', () => {
+  it('with no other reason given, if another admin console has changed the cluster', () => {
     expect(refusalsOf(add, undefined, { unfit: ['No disk.'] })).toBe('No disk.');
     expect(refusalsOf(add, undefined, { unfit: ['No disk.'], behind: 'Adopt it again.' })).toBe('Adopt it again.');
   });
 
-  it('without the CA key, except for a move', () => {
+  it("without the CA key, unless it only moves a node's data directory", () => {
     const missingKey = new FailureError({ kind: 'noAuthorityKey', message: 'No key.', nextStep: 'Import it.' });
     expect(planOf(remove(1), undefined, { missingKey }).refusals).toEqual([missingKey]);
     expect(planOf(move('/srv'), undefined, { missingKey }).refusals).toEqual([]);
@@ -216,14 +216,14 @@ describe('while a host is in maintenance', () => {
   const removing = (slot: number, { voters, change }: Example) =>
     previewOf(remove(slot), { voters, change: { 1: { sample: { maintenance } }, ...change } });
 
-  it('a removal is refused if writes would then depend on that host', () => {
+  it('removing a node is refused if writes would then depend on that host', () => {
     expect(removing(3, { voters: 3 })).toMatchObject({
       refusals: [expect.stringContaining('Writes would depend on node-2')],
       remedies: [{ kind: 'endMaintenance' }],
     });
   });
 
-  it('a replacement is refused if writes would depend on that host during it', () => {
+  it('replacing a node is refused if writes would depend on that host during the replacement', () => {
     expect(refusalsOf(replace(3, 9), { voters: 3, change: { 1: { sample: { maintenance } } } })).toContain(
       'would depend',
     );
@@ -269,12 +269,12 @@ describe('the preview of a membership change', () => {
   it.each([
     [false, 'may be the last copy'],
     [true, 'belongs to a second cluster'],
-  ])('warns before the data of a former member are deleted; rival: %s', (isRival, warning) => {
+  ])("warns before deleting a former member's data (in a split-brain cluster: %s)", (isRival, warning) => {
     const stored = { isLeaving: true, memberSlot: 9, former: { hasStoodDown: !isRival, isRival } };
     expect(previewOf(remove(3), undefined, { stored }).warnings).toEqual([expect.stringContaining(warning)]);
   });
 
-  it('warns if a node on the same host gets another folder', () => {
+  it("warns if a replacement node on the same host would not use the old node's data directory", () => {
     const warnings = (dataFolder: string | null) =>
       previewOf(replace(1, 1), { voters: 5 }, { stored: { dataFolder } }).warnings;
     expect([warnings(null), warnings('/srv')]).toEqual([[], [expect.stringContaining('used /srv')]]);
@@ -303,7 +303,7 @@ describe('the preview of a membership change', () => {
   });
 });
 
-describe('the new node of an interrupted addition', () => {
+describe('a new node whose addition to the cluster was interrupted', () => {
   const again = (slot: number, dataFolder: string | null) => {
     const begun = {
       nodeId: nodeIdOf(slot),

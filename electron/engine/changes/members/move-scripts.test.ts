@@ -46,7 +46,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     expect(existsSync(at('node'))).toBe(true);
   });
 
-  it('a repeated copy uses the renamed original, whatever a refused start left in the old place', () => {
+  it('a repeated copy reads from the renamed original directory, whatever a failed node start left in the old place', () => {
     run(copyDataFolderScript(folders()));
     mkdirSync(folders().old);
     writeFileSync(join(folders().old, 'lock'), '');
@@ -107,7 +107,7 @@ describe.skipIf(process.platform !== 'linux')('moving the data of a node', () =>
     expect(segment(folders().new)).toBe('votes');
   });
 
-  it('syncs the deletion of the old copy', () => {
+  it('syncs the deletion of the old copy to disk', () => {
     run(copyDataFolderScript(folders()));
     const said = run(
       `sync() { echo "synced $2 with [$(ls "$2")]"; }\n${deleteOldDataFolderScript(folders(), { isChosen: true })}`,

@@ -4,11 +4,11 @@ import { refuseTakenMemberSlot } from './newcomer.ts';
 
 const stored = nodes.map(({ member }) => member);
 
-it('a new node may take a member slot that no stored node has', () => {
+it('a new node may take a member number that no node known to the admin console has', () => {
   expect(() => refuseTakenMemberSlot(cluster, stored, 4)).not.toThrow();
 });
 
-it('a new node is refused the member slot of an interrupted addition, with advice on how to free it', () => {
+it('a new node is refused the member number of a node whose addition was interrupted, with advice on how to free it', () => {
   const remedies = [{ kind: 'removeNode', cluster: cluster.name, node: 'node-3' }];
   expect(() => refuseTakenMemberSlot(cluster, stored, 3)).toThrow(
     expect.objectContaining({ failure: expect.objectContaining({ kind: 'unfinishedChange', remedies }) }),

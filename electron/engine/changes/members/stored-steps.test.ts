@@ -43,7 +43,7 @@ it.for([
     ['deleteOldNode', 'installNewNode'],
     [REMOVED, DELETED, INSTALLED],
   ],
-] as const)('a replacement on the same host counts the steps %j as done if 0.7.0 has stored them', ([ids, done]) => {
+] as const)('resuming a node replacement skips the steps %j that release 0.7.0 stored as done', ([ids, done]) => {
   const { nodeId, hostId } = node;
   const plan = planOf({
     kind: 'replace',

@@ -16,7 +16,7 @@ async function reportOf(first: Example['change'], next: Example['change']) {
   return { text: await reportFaultTolerance(work as unknown as ClusterStepContext), happened: nodes.happened };
 }
 
-describe('the fault tolerance after a change of members', () => {
+describe('the number of tolerable failures after a membership change', () => {
   it('is reported at once if all voters work with a leader of the new configuration', async () => {
     expect(await reportOf({ 1: settled, 2: settled, 3: settled }, {})).toEqual({
       text: 'orders has 3 voters, 3 of them working: 1 failure can be tolerated.',
@@ -27,7 +27,7 @@ describe('the fault tolerance after a change of members', () => {
   it.for([
     ['from during the election', { 1: { sample: electing }, 2: { sample: electing }, 3: { sample: electing } }],
     ['in which the leader still has the previous configuration', { 2: settled }],
-  ] as const)('is not taken from samples %s', async ([, first]) => {
+  ] as const)('is not computed from node status reports %s', async ([, first]) => {
     const { text } = await reportOf(first, { 1: settled, 2: settled, 3: down('stopped') });
     expect(text).toBe('orders has 3 voters, 2 of them working: no failure can be tolerated.');
   });

@@ -65,32 +65,32 @@ const RESTORES = ['clusterRestore', 'clusterRestoreAsNew'] as const;
 describe.each([
   ['up', UP],
   ['stopped', STOPPED],
-])('with all nodes %s, the rule table for source and standby pairs', (_, node) => {
+])('with all nodes %s, the guard on primary and standby clusters', (_, node) => {
   it.each([...WRITES, ...RESTORES])(
-    'refuses %s on a standby and on a frozen cluster, naming the other side',
+    'refuses the operation %s on a standby and on a primary that its standby has replaced, naming the other cluster',
     (kind) => {
       expect(judge({ kind }, { pairs: FOLLOWING, nodes: { west: node, east: node } }).refusal).toContain('east');
       expect(judge({ kind }, { pairs: PROMOTED, nodes: { east: node, west: node } }).refusal).toContain('west');
     },
   );
 
-  it.each([...WRITES, ...RESTORES])('allows %s on a source and on a successor', (kind) => {
+  it.each([...WRITES, ...RESTORES])('allows %s on a primary and on a promoted standby', (kind) => {
     expect(judge({ kind }, { pairs: FOLLOWING, nodes: { east: node, west: node } }).refusal).toBeUndefined();
     expect(judge({ kind }, { pairs: PROMOTED, nodes: { west: node, east: node } }).refusal).toBeUndefined();
   });
 
-  it('has no objection to a restore, a recovery or a destruction of a cluster without a pair', () => {
+  it('allows restoring, recovering or destroying a cluster that neither has nor is a standby', () => {
     for (const kind of [...RESTORES, 'clusterRecover', 'clusterDestroy'] as const)
       expect(judge({ kind }, { nodes: { east: node } })).toEqual({ text: '', risks: [] });
   });
 
-  it('refuses to promote a second standby after the first, or risks a loss if the first is unknown', () => {
+  it("refuses to promote a second standby after the first, or flags a risk of data loss if the first one's state is unknown", () => {
     const [write, pairs] = [{ kind: 'standbyPromote' } as const, [...PROMOTED, pair('east', 'north', 'following')]];
     expect(judge(write, { pairs, nodes: { north: UP, west: node } }).refusal).toContain('west has already replaced');
     expect(judge(write, { pairs, nodes: { north: UP } })).toMatchObject({ refusal: undefined, risks: ['loss'] });
   });
 
-  it('requires accepting an outage to destroy the side that serves, but not the other side', () => {
+  it('requires accepting an outage to destroy the cluster that serves clients, but not the other one', () => {
     const risksOf = (pairs: Pair[], nodes: Record<string, Change>) =>
       judge({ kind: 'clusterDestroy' }, { pairs, nodes }).risks;
     expect(risksOf(PROMOTED, { west: UP, east: node })).toEqual(['outage']);
@@ -100,33 +100,33 @@ describe.each([
   });
 
   it.each(['promoted', 'detached'] as const)(
-    'requires accepting an outage to destroy a %s successor if the console lacks its former source',
+    'requires accepting an outage to destroy a %s standby if the admin console does not know its former primary',
     (stage) => {
       const judged = judge({ kind: 'clusterDestroy' }, { pairs: [pair('east', 'west', stage)], nodes: { west: node } });
       expect(judged).toMatchObject({ risks: ['outage'], text: expect.stringContaining('east may be frozen') });
     },
   );
 
-  it('sees no outage in destroying a successor whose former source is destroyed or a detached etcd', () => {
+  it('flags no outage for destroying a former standby whose primary was destroyed, or was an etcd cluster that it has detached from', () => {
     const ofEtcd = { ...pair('', 'west', 'detached'), source: { name: 'etcd1:2379', etcdClusterId: '7' } };
     for (const last of [pair('east', 'west', 'ended'), ofEtcd])
       expect(judge({ kind: 'clusterDestroy' }, { pairs: [last], nodes: { west: node } }).risks).toEqual([]);
   });
 
-  it('sees an outage in destroying a restored cluster, unless its nodes know that the original is lost', () => {
+  it("flags an outage for destroying a cluster restored from another's backup, unless its nodes know that the original is lost", () => {
     const pairs = [{ ...pair('east', 'west', 'promoted'), isRestored: true } as const];
     const { risks } = judge({ kind: 'clusterDestroy' }, { pairs, nodes: { west: node } });
     expect(risks).toEqual(node === UP ? [] : ['outage']);
   });
 
-  it('refuses a replaced cluster as the source of its own successor', () => {
+  it('refuses to make a replaced primary the source of the standby that replaced it', () => {
     const write = { kind: 'standbyCreate', name: 'west' } as const;
     expect(judge(write, { pairs: PROMOTED, nodes: { east: node, west: UP } }).refusal).toContain('cannot be a source');
   });
 });
 
-describe('the rule table for source and standby pairs', () => {
-  it('lets a standby change only its leader site, but lets a standby of etcd change other settings too', () => {
+describe('the guard on primary and standby clusters', () => {
+  it('lets a standby change only its preferred leader location, but lets a standby of an etcd cluster change other settings too', () => {
     const configure = (settings: object, pairs = FOLLOWING) =>
       judge({ kind: 'clusters.configure', settings }, { pairs, nodes: { west: UP } }).refusal;
     const ofEtcd = [{ ...pair('', 'west', 'following'), source: { name: 'etcd1:2379', etcdClusterId: '7' } }];
@@ -134,7 +134,7 @@ describe('the rule table for source and standby pairs', () => {
     expect([configure({ leaderSite: 'b' }), configure({ maxTxnOps: 500 }, ofEtcd)]).toEqual([undefined, undefined]);
   });
 
-  it('warns of the last copy before a standby is destroyed, unless its source is known to serve', () => {
+  it('warns that a standby may be the last copy of the data before it is destroyed, unless its primary is known to serve', () => {
     const destroy = (nodes: Record<string, Change>) =>
       judge({ kind: 'clusterDestroy' }, { pairs: FOLLOWING, nodes }).text;
     const behind: Change = {
@@ -146,19 +146,19 @@ describe('the rule table for source and standby pairs', () => {
       expect(destroy(nodes)).toContain('goes on serving');
   });
 
-  it('allows a restore into a frozen cluster once its successor is destroyed', () => {
+  it('allows a restore into a replaced primary once the standby that replaced it is destroyed', () => {
     const pairs = [pair('east', 'west', 'orphaned')];
     expect(judge({ kind: 'clusterRestore' }, { pairs, nodes: { east: UP } }).refusal).toBeUndefined();
   });
 
-  it('lets a replaced source start only if its release starts frozen', () => {
+  it('lets a replaced primary start only if its release knows to refuse clients from the start', () => {
     const start = (releaseVersion: string) =>
       judge({ kind: 'nodeStart' }, { pairs: PROMOTED, nodes: { east: STOPPED }, releaseVersion });
     expect(start('0.9.0-1f3a')).toMatchObject({ refusal: undefined, text: expect.stringContaining('no clients') });
     expect(start('0.8.0-1f3a').refusal).toContain('Apply the plan of east');
   });
 
-  it('advises a promotion only if the standby has writes that a recovery of its source would lose', () => {
+  it('advises promoting the standby only if it has writes that a disaster recovery of its primary would lose', () => {
     const recover = (west: Change, isComplete = false) =>
       judge(
         { kind: 'clusterRecover' },
@@ -179,7 +179,7 @@ describe('the rule table for source and standby pairs', () => {
     expect(recover(STOPPED, true).risks).toEqual([]);
   });
 
-  it('advises a promotion instead of restoring an older backup into a source that is down', () => {
+  it('advises promoting the standby instead of restoring an older backup into a primary that is down', () => {
     const restore = (east: Change) =>
       judge(
         { kind: 'clusterRestore' },
@@ -189,21 +189,21 @@ describe('the rule table for source and standby pairs', () => {
   });
 });
 
-describe('the status of a stopped source', () => {
+describe('the status of a stopped primary cluster', () => {
   const viewOf = (pairs: Pair[]) => clusterView(observed('east', pairs, STOPPED));
 
-  it('names its standby, and advises a start', () => {
+  it('names its standby, and advises starting the primary', () => {
     expect(viewOf(FOLLOWING).pair?.text).toBe('Its standby is west.');
     expect(JSON.stringify(viewOf(FOLLOWING))).toContain('startNode');
   });
 
-  it('advises making it a standby of its successor, and never a start, once it was replaced', () => {
+  it('advises making it a standby, and never starting it, once its own standby has replaced it', () => {
     expect(viewOf(PROMOTED).wayOut?.remedies).toEqual([{ kind: 'createStandby', cluster: 'east', source: 'west' }]);
     expect(JSON.stringify(viewOf(PROMOTED))).not.toMatch(/startNode|Start node/);
   });
 });
 
-it('the status calls a former source a standby of its successor while its conversion is unfinished', () => {
+it('the status shows a former primary as a standby of the cluster that replaced it, even while that conversion is unfinished', () => {
   const duties = { standby: side('west') };
   expect(clusterView(observed('east', PROMOTED, followsAt(5), { duties })).pair?.text).toBe('Standby of west.');
 });

@@ -28,7 +28,7 @@ it('the wait for a node to catch up continues as long as the node makes progress
   expect(await after([at(100), at(200), at(499), at(500)])).toEqual({ kind: 'caughtUp', appliedUpTo: 500 });
 });
 
-it('the catch-up wait continues until the node has applied its decided slots, as long as it applies more', async () => {
+it('the wait for a node to catch up continues until it has applied its decided slots, as long as it keeps applying', async () => {
   const applying = (...slots: number[]) => slots.map((appliedUpTo) => at(500, { appliedUpTo }));
   expect(await after(applying(0, 200, 499, 500))).toEqual({ kind: 'caughtUp', appliedUpTo: 500 });
   const why = expect.stringContaining('applied up to slot 499 of 500');
@@ -42,7 +42,7 @@ const starting = (kind: NodeWorkProgress['kind'], done: number): Change => ({
   service: { work: { kind, done, total: null } },
 });
 
-it('the catch-up wait continues while the node loads or fetches a snapshot, and shows its progress', async () => {
+it('the wait for a node to catch up continues while it loads or fetches a snapshot, and shows its progress', async () => {
   const shown: unknown[] = [];
   const report = { progress: (_ratio: number, detail?: string) => void shown.push(detail) };
   const start = [starting('compute', 1), starting('load', 5), starting('load', 6)];
@@ -52,7 +52,7 @@ it('the catch-up wait continues while the node loads or fetches a snapshot, and 
   expect(shown).toContain('node-2 has applied 450 of 500 slots');
 });
 
-it('the catch-up wait follows the advancing log, and reports a node that falls ever further behind', async () => {
+it('the wait for a node to catch up follows the advancing log, and reports a node that falls ever further behind', async () => {
   const chasing = (slots: number[]) =>
     awaitCatchUp(
       goingThrough(
@@ -66,7 +66,7 @@ it('the catch-up wait follows the advancing log, and reports a node that falls e
   expect(await chasing([0, 500, 1000, 2000, 4000, 8000])).toEqual({ kind: 'outrun', why });
 });
 
-it('the catch-up wait gives an unresponsive node more time only while its CPU time increases', () => {
+it('the wait for a node to catch up gives an unresponsive node more time only while its CPU time increases', () => {
   const seen = (cpuSeconds: number, afterMs: number) => {
     const status = goingThrough([starting('compute', cpuSeconds)]).status();
     return { ...status, nowUnixMs: status.nowUnixMs + afterMs };
@@ -86,20 +86,20 @@ it.each<[Change[], string]>([
   [[500, 600, 700, 800].map((slot) => at(slot, { quorumConnected: slot === 800 })), 'it cannot reach a quorum'],
   [[down('stopped')], 'its service is stopped and it does not respond'],
   [[{ never: true }], 'it is not reporting'],
-])('the catch-up wait gives up after one period without progress, and says why (%#)', async (states, why) => {
+])('the wait for a node to catch up times out without progress, and says why (%#)', async (states, why) => {
   expect(await after(states)).toEqual({ kind: 'stalled', why: expect.stringContaining(why) });
 });
 
-it('the catch-up wait after a restart ignores samples from the old process', async () => {
+it('the wait for a restarted node to catch up ignores status reports from its old process', async () => {
   expect(await after([at(500)], { exceptPid: 7, isPointless: () => true })).toMatchObject({ kind: 'stalled' });
   expect(await after([at(500), at(501, { pid: 8 })], { exceptPid: 7 })).toMatchObject({ appliedUpTo: 501 });
 });
 
-it('the catch-up wait ends at once if the caller says that waiting is pointless', async () => {
+it('the wait for a node to catch up ends at once if the caller says that waiting is pointless', async () => {
   expect(await after([at(100), at(500)], { isPointless: () => true })).toEqual({ kind: 'pointless', appliedUpTo: 100 });
 });
 
-it('the catch-up step fails for a node whose log differs, even if it has reached the target slot', async () => {
+it('the wait for a node to catch up fails if its log has diverged from its peers, even if it has reached the target slot', async () => {
   const activeAlarms = [{ kind: 'logDiffers' }] as unknown as NodeSample['activeAlarms'];
   await expect(
     requireCatchUp(goingThrough([at(500, { activeAlarms })]), wanted, 'was restarted'),
@@ -109,7 +109,7 @@ it('the catch-up step fails for a node whose log differs, even if it has reached
   expect(await requireCatchUp(goingThrough([at(500)]), wanted, 'runs')).toMatchObject({ state: 'succeeded' });
 });
 
-it('the catch-up wait ignores alarms other than a differing log', async () => {
+it('the wait for a node to catch up ignores all alarms but the one for a diverged log', async () => {
   const activeAlarms = [{ kind: 'other' }] as unknown as NodeSample['activeAlarms'];
   expect(await after([at(500, { activeAlarms })])).toMatchObject({ kind: 'caughtUp' });
 });

@@ -10,16 +10,16 @@ it.each([
   ['replaced', [1, 2, 4]],
   ['removed', [1, 2, 3, 4]],
   ['added', [1, 2]],
-])('a consent is outdated when a member is %s', (_, shown) => {
+])("an operator's approval of an operation lapses when a cluster member is %s", (_, shown) => {
   const given = { ...now, members: shown.map(nodeIdOf) };
   expect(changesSinceConsent(given, now, status)).toEqual([expect.stringContaining('members of orders have changed')]);
 });
 
-it('a consent holds for the same members in the same generation', () => {
+it("an operator's approval of an operation stays valid while the cluster has the same members and was not restored or recovered", () => {
   const given = { ...now, generation: 1, members: [3, 2, 1].map(nodeIdOf) };
   expect(changesSinceConsent(given, now, status)).toEqual([]);
 });
 
-it('an accepted outage covers the loss of any node', () => {
+it("an operator's approval that accepts an outage stays valid whichever nodes stop serving afterwards", () => {
   expect(changesSinceConsent({ ...now, outage: true }, { ...now, outage: true, serving: [] }, status)).toEqual([]);
 });

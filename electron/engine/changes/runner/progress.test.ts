@@ -59,11 +59,11 @@ function setUp() {
   return { deps, nodes, run, preview };
 }
 
-it('no step follows a step whose outcome is unknown', async () => {
+it('an admin operation runs no further step after a step whose outcome is unknown', async () => {
   expect(await setUp().run({ endsAt: 2 })).toBe('1,2');
 });
 
-it('a repeated request previews and runs only the remaining steps, and all steps the next time', async () => {
+it('repeating an interrupted admin operation previews and runs only the remaining steps, and all steps the time after that', async () => {
   const { run, preview } = setUp();
   await run({ endsAt: 2 });
   expect(await preview()).toEqual(['Act 2', 'Act 3']);
@@ -71,26 +71,26 @@ it('a repeated request previews and runs only the remaining steps, and all steps
   expect([await run(), await run()]).toEqual(['2,3', '1,2,3']);
 });
 
-it('a completed step is still skipped after it and its change were reworded', async () => {
+it('a resumed admin operation still skips a completed step after the titles of the step and the operation were reworded', async () => {
   const { run } = setUp();
   await run({ endsAt: 2 });
   expect(await run({ title: 'Reworded', verb: 'Work' })).toBe('2,3');
 });
 
-it('a step with the wording of a completed step runs if its id is new', async () => {
+it('a resumed admin operation runs a step that has the title of a completed step but a new id', async () => {
   const { run } = setUp();
   await run({ endsAt: 2 });
   expect(await run({ ids: ['other', 'second', 'third'] })).toBe('1,2,3');
 });
 
-it('of several steps with one id, only as many are skipped as were completed', async () => {
+it('of several steps with one id, a resumed admin operation skips only as many as were completed', async () => {
   const { run } = setUp();
   const ids = ['act', 'act', 'act'];
   await run({ ids, endsAt: 2 });
   expect(await run({ ids })).toBe('2,3');
 });
 
-it('the status offers to continue or abandon an interrupted change, which then runs all its steps', async () => {
+it('the cluster status offers to continue or abandon an interrupted operation, and once abandoned it runs all its steps again', async () => {
   const { deps, nodes, run } = setUp();
   await run({ endsAt: 2 });
   const unfinished = unfinishedWorkOf({
@@ -102,7 +102,7 @@ it('the status offers to continue or abandon an interrupted change, which then r
   expect(await run()).toBe('1,2,3');
 });
 
-it('an interrupted change runs all its steps after another operation on the cluster', async () => {
+it('an interrupted admin operation starts over from its first step if another operation has run on the cluster since', async () => {
   const { deps, run } = setUp();
   await run({ endsAt: 2 });
   const other = deps.operations.begin({ kind: 'nodeStart', title: 'Start node-2', clusterId }, async () => 'Done.');
@@ -110,7 +110,7 @@ it('an interrupted change runs all its steps after another operation on the clus
   expect(await run()).toBe('1,2,3');
 });
 
-it('an interrupted change is forgotten after an hour, and runs all its steps', async () => {
+it('the progress of an interrupted admin operation is forgotten after an hour, so that it starts over from its first step', async () => {
   const { deps, nodes, run } = setUp();
   nodes.nowUnixMs -= 3_600_000;
   await run({ endsAt: 2 });
@@ -120,7 +120,7 @@ it('an interrupted change is forgotten after an hour, and runs all its steps', a
   expect(await run()).toBe('1,2,3');
 });
 
-it('the progress document that 0.3.0 stored opens, with ids for its steps', () => {
+it('the progress of an interrupted operation as release 0.3.0 stored it still loads, with ids for its steps', () => {
   const { deps, nodes } = setUp();
   const done = ['["Delete the old node","host-2: delete it"]'];
   deps.store.putDocument('actionProgress', clusterId, { title: 'Restart orders', done, atUnixMs: nodes.nowUnixMs });

@@ -25,7 +25,7 @@ const failureKinds: Record<Risk['kind'], string> = {
   downgrade: 'downgradeNotAccepted',
 };
 
-it.each(riskKinds)('a risk of the kind %s is refused until that same kind is accepted', (kind) => {
+it.each(riskKinds)('an operation that risks %s is refused until that kind of risk is accepted', (kind) => {
   const others = riskKinds.filter((other) => other !== kind).map((other) => ({ kind: other }));
   expect(refusalOf([{ kind, text }], others)).toMatchObject({
     kind: failureKinds[kind],
@@ -40,7 +40,7 @@ it.each([
   ['node-1', undefined, false],
   [undefined, 'node-1', false],
   ['0.8.0', '0.9.0', false],
-])('a deletion of %s is covered by an accepted deletion of %s: %s', (subject, given, isAccepted) => {
+])('an operation may delete %s if the operator confirmed deleting %s: %s', (subject, given, isAccepted) => {
   expect(isRiskAccepted({ kind: 'deletion', subject }, [{ kind: 'deletion', subject: given }])).toBe(isAccepted);
 });
 
@@ -53,13 +53,13 @@ it.each([
   expect(isRiskAccepted({ kind: 'downgrade', subject: '0.9.0' }, [{ kind: 'downgrade', subject }])).toBe(isAccepted);
 });
 
-it('of several risks, the refusal names the first that was not accepted', () => {
+it('an admin operation with several risks is refused with the first one that the operator has not accepted', () => {
   const risks = ['node-1', 'node-2', 'node-3'].map((subject) => ({ kind: 'deletion', subject, text }) as const);
   expect(refusalOf(risks, risks.slice(0, 1))?.nextStep).toBe('Type node-2 to confirm.');
   expect(refusalOf(risks, risks)).toBeUndefined();
 });
 
-it('a possible risk does not refuse the call, and does not count as accepted either', () => {
+it('a risk that is only possible, not certain, does not block an admin operation, and does not count as accepted either', () => {
   const possible = { kind: 'loss', subject: 'memory', isPossible: true, text } as const;
   expect(refusalOf([possible], [])).toBeUndefined();
   expect([[], [{ kind: 'loss' } as const], [possible]].map((given) => isRiskAccepted(possible, given))).toEqual([
@@ -69,7 +69,7 @@ it('a possible risk does not refuse the call, and does not count as accepted eit
   ]);
 });
 
-it('a risk with its own next step replaces only that part of the failure', () => {
+it('a risk that brings its own advice replaces only the suggested next step in the error that refuses the operation', () => {
   expect(refusalOf([{ kind: 'loss', text, ifRefused: { nextStep: 'Bring back a disk.' } }], [])).toMatchObject({
     kind: 'lossNotAccepted',
     message: `${text} Nothing was changed.`,

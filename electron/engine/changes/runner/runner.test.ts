@@ -117,8 +117,8 @@ function other(about: { kind?: Operation['kind']; clusterId?: string } = { clust
   return { operationId, end: () => deps.operations.stop(operationId) };
 }
 
-describe('the steps of a change', () => {
-  it('run in their order, under a lock from the first one that changes a host', async () => {
+describe('the steps of an admin operation on a cluster', () => {
+  it('run in their order, with the hosts locked from the first step that changes a host', async () => {
     const skipped = step('skipped', undefined, { applies: () => false });
     const steps = [skipped, step('looks', 'none'), step('writes'), step('checks', 'none')];
     const admit = () => cluster.happened.push('admits');
@@ -136,7 +136,7 @@ describe('the steps of a change', () => {
     [{ lock: 'respect' }, 'looks for a lock,first,second'],
     [{ lock: 'ignore' }, 'first,second'],
     [{ lock: 'byStep' }, 'first,second'],
-  ])('take no lock that the plan does not need: %o', async (part, happened) => {
+  ])('lock no host if the operation does not need it: %o', async (part, happened) => {
     await run({ ...part, steps: [step('first'), step('second')] });
     expect(cluster.happened.join()).toBe(happened);
   });
@@ -146,7 +146,7 @@ describe('the steps of a change', () => {
     expect(claims).toMatchObject([{ needs: 'some', title: 'Change orders', endsOrder: false }]);
   });
 
-  it('are the lines of the preview and the rows of the operation', async () => {
+  it("are listed in the operation's preview and in its progress display", async () => {
     const rows = (name: string) => [{ hostId: null, host: null, step: name }];
     const steps = [step('a', 'none', { says: 'Look.', rows: rows('A') }), step('b', 'none', { rows: rows('B') })];
     const { plan } = await planChange(deps, change, { order: { steps, warnings: ['Slow.'] } });
@@ -155,7 +155,7 @@ describe('the steps of a change', () => {
     expect((await run({ steps })).steps.map((one) => one.step)).toEqual(['A', 'B']);
   });
 
-  it('of a nested change run under the same lock', async () => {
+  it("run under the outer operation's lock if the operation is nested in another", async () => {
     const order = { steps: [step('inner')] };
     const nests = step('nests', undefined, { run: (work) => runNestedChange(work, change, { order }) });
     await run({ steps: [nests, step('outer')] });
@@ -177,8 +177,8 @@ describe('the steps of a change', () => {
   });
 });
 
-describe('a request to run a change fails without any effect', () => {
-  it('if the plan has refusals, which the failure lists with their remedies', async () => {
+describe('a request to run an admin operation fails without any effect', () => {
+  it('if its plan has reasons to refuse, which the error lists with their remedies', async () => {
     const remedy = { kind: 'showStatus', cluster: 'orders' } as const;
     expect(await refusal({ refusals: ['No.', advice('Never.', remedy)] })).toMatchObject({
       kind: 'refused',
@@ -187,7 +187,7 @@ describe('a request to run a change fails without any effect', () => {
     });
   });
 
-  it('if a refusal has its own failure kind, which the preview shows too', async () => {
+  it('with the specific error kind of a refusal that has one, which the preview shows too', async () => {
     const { plan } = await planChange(deps, change, { order: { refusals: [failure('noAuthorityKey')] } });
     expect(previewOfPlan(plan)).toMatchObject({
       refusals: ['It is noAuthorityKey. Look.'],
@@ -208,7 +208,7 @@ describe('a request to run a change fails without any effect', () => {
     expect(await refusal({ risks }, { risks })).toBeNull();
   });
 
-  it('until an outage among the warnings is accepted', async () => {
+  it('until the operator accepts an outage that the preview warns of', async () => {
     const consent = { ...currentConsent(cluster.status()), outage: true };
     const order = { consent, warnings: [{ kind: 'outage', text: 'Writes stop.' }] } as const;
     expect(await refusal(order, { consent })).toMatchObject({
@@ -218,7 +218,7 @@ describe('a request to run a change fails without any effect', () => {
     expect(await refusal(order, { risks: [{ kind: 'outage' }] })).toBeNull();
   });
 
-  it('if the plan is worse than the one that was shown', async () => {
+  it('if it would now cause an outage that the approved preview did not show', async () => {
     const consent = currentConsent(cluster.status());
     expect(await refusal({ consent: { ...consent, outage: true }, risks: [outage] }, { consent })).toMatchObject({
       kind: 'consentOutdated',
@@ -244,20 +244,20 @@ describe('a request to run a change fails without any effect', () => {
     });
   });
 
-  it('while its lab is taken down, but not beside work on other clusters', async () => {
+  it('while the local trial hosts of its cluster are being shut down, but not during work on other clusters', async () => {
     other({ clusterId: 'c-00000009' });
     other({ kind: 'labDown' });
     expect(await refusal({ cluster: { ...stored, origin: 'lab' } })).toMatchObject({ kind: 'busy' });
     expect(await refusal({})).toBeNull();
   });
 
-  it('during an unfinished destruction, unless the plan has checked that itself', async () => {
+  it('while the cluster is half destroyed, unless the operation handles that case itself', async () => {
     lifecycle = 'destroying';
     expect(await refusal({})).toMatchObject({ kind: 'unfinishedChange', nextStep: expect.stringContaining('Destroy') });
     expect(await refusal({ unfinished: 'judged' })).toBeNull();
   });
 
-  it('but not for a cluster that is not stored yet, which has no unfinished change', async () => {
+  it('but not for a cluster that is yet to be created, which can have no unfinished operation', async () => {
     lifecycle = 'destroying';
     expect(await refusal({ cluster: { ...stored, clusterId: 'c-00000009' } })).toBeNull();
   });
@@ -268,7 +268,7 @@ describe('a request to run a change fails without any effect', () => {
   });
 });
 
-it('a preview lists all risks, and repeats as warnings only the certain ones other than deletions', async () => {
+it("an admin operation's preview lists all risks, and repeats as warnings only those that are certain and are not deletions", async () => {
   const deletion = { kind: 'deletion', subject: 'orders', text: 'The data is deleted.' } as const;
   const possible = { kind: 'loss', isPossible: true, text: 'Writes may be lost.' } as const;
   const { plan } = await planChange(deps, change, {
@@ -277,7 +277,7 @@ it('a preview lists all risks, and repeats as warnings only the certain ones oth
   expect(previewOfPlan(plan)).toMatchObject({ warnings: ['Slow.', outage.text], risks: [outage, deletion, possible] });
 });
 
-it('planning reads the facts again if another change of the cluster ended while they were read', async () => {
+it("planning an admin operation reads the cluster's state again if another operation on it ended during the read", async () => {
   const ending = [other(), other({ clusterId: 'c-00000009' })];
   let inspects = 0;
   const observe = async () => (await ending[inspects++]?.end(), null);
@@ -285,35 +285,35 @@ it('planning reads the facts again if another change of the cluster ended while 
   expect(inspects).toBe(2);
 });
 
-describe('the runner checks the consent again', () => {
+describe("the operator's approval of an admin operation is checked again", () => {
   const stops = (more = {}) => step('stops', 'stopsVoter', { stops: { nodeId: nodeIdOf(2), verb: 'stop' }, ...more });
   const becomes = (example: ScriptedCluster['example']) =>
     step('meanwhile', 'none', { run: () => (cluster.example = example) });
 
-  it('before the first change', async () => {
+  it('before the first step that changes anything', async () => {
     const steps = [becomes({ voters: 5 }), step('writes')];
     const { failure } = await run({ steps }, { consent: currentConsent(cluster.status()) });
     expect([failure?.kind, cluster.happened]).toEqual(['consentOutdated', []]);
   });
 
-  it('but not for a change that ignores the lock', async () => {
+  it('but not for an operation that ignores the lock on the hosts', async () => {
     const consent = { ...currentConsent(cluster.status()), generation: 2 };
     expect(await run({ lock: 'ignore' }, { consent })).toMatchObject({ state: 'succeeded' });
   });
 
-  it('but not against the members that the change itself has changed', async () => {
+  it('but not against the members that the operation itself has changed', async () => {
     const steps = [step('adds'), becomes({ voters: 5 }), step('writes')];
     expect(await run({ steps }, { consent: currentConsent(cluster.status()) })).toMatchObject({ state: 'succeeded' });
   });
 
-  it('before each step that has its own consent check', async () => {
+  it('before each step that has its own approval check', async () => {
     const holds = step('c', 'stopsVoter', { checkConsent: () => cluster.happened.push('holds') });
     const outdated = step('d', 'touchesData', { checkConsent: () => Promise.reject(failure('consentOutdated')) });
     await run({ steps: [step('a', 'none'), step('b'), holds, outdated] });
     expect(cluster.happened.join()).toBe('a,locks,b,holds,c,records It is consentOutdated.');
   });
 
-  it('by the nodes, which grant the maintenance lock around a step that stops one', async () => {
+  it("by asking the nodes for the cluster's maintenance lock around a step that stops one of them", async () => {
     await run({ steps: [stops()] });
     expect(cluster.happened.join()).toBe('locks,takeTurn,stops,releaseTurn,records Done.');
   });
@@ -323,7 +323,7 @@ describe('the runner checks the consent again', () => {
     ['foresees no outage', false, 'wouldLoseQuorum'],
     ['foresees the outage', true, undefined],
   ])(
-    'before a stop that would cost the quorum, with an outage accepted and a plan that %s',
+    'before a node stop that would cost the quorum, with an outage accepted and a plan that %s',
     async (_, foresees, kind) => {
       const steps = [becomes({ voters: 3, change: { 3: down('stopped') } }), stops()];
       const consent = foresees === undefined ? undefined : consentOf(cluster.status(), { outage: foresees });
@@ -335,7 +335,7 @@ describe('the runner checks the consent again', () => {
   it.each([
     [[], 'wouldLoseQuorum'],
     [[outage], undefined],
-  ])("also if only the caller's consent foresees an outage, and the accepted risks are %j", async (risks, kind) => {
+  ])('before a stop, if only the caller foresaw an outage, and accepted the risks %j', async (risks, kind) => {
     const steps = [becomes({ voters: 3, change: { 3: down('stopped') } }), stops()];
     const consent = consentOf(cluster.status(), { outage: false });
     const { failure } = await run({ steps, consent }, { risks, consent: { ...consent, outage: true } });
@@ -343,7 +343,7 @@ describe('the runner checks the consent again', () => {
   });
 });
 
-describe('the failure of a change', () => {
+describe('the failure of an admin operation', () => {
   const fails = (error: unknown) => step('fails', undefined, { run: fail(error) });
   const nextAction = advice('Run it again.', { kind: 'applyPlan', cluster: 'orders' });
   const saysRouteOn: Part = { onFailure: (_, error, done) => withPartialProgress(error, done, nextAction) };
@@ -393,13 +393,13 @@ describe('the failure of a change', () => {
   });
 });
 
-it('an unknown outcome stays unknown in the audit log', async () => {
+it('an admin operation whose outcome is unknown is recorded as unknown in the audit log', async () => {
   expect(await run({ outcome: () => ({ state: 'unknown', outcome: 'Perhaps.' }) })).toMatchObject({ state: 'unknown' });
   expect(cluster.happened.at(-1)).toBe('records Perhaps.');
   expect(deps.audit.list({ limit: 5 })).toMatchObject([{ result: 'unknown', outcome: 'Perhaps.' }]);
 });
 
-it("an unfinished restore's stored request is cleared only when a change that ends it succeeds", async () => {
+it('an unfinished restore stays on record until an operation that supersedes it succeeds', async () => {
   const orders: unknown[] = [];
   const order = { command: 'restore' };
   deps.store.cluster = () => ({ ...stored, order }) as unknown as StoredCluster;
@@ -411,7 +411,7 @@ it("an unfinished restore's stored request is cleared only when a change that en
   expect([orders, claims.at(-1)?.endsOrder]).toEqual([[undefined], true]);
 });
 
-it("a success that cannot be recorded on the hosts is a failure, and the plan's onFailure runs", async () => {
+it('an admin operation whose success cannot be recorded on the hosts fails, and its onFailure handler runs', async () => {
   const succeed = () => Promise.reject(failure('lockLost'));
   deps = { ...deps, newClaim: (_, at) => ({ ...lockFor(at.run), succeed }) };
   const ended = await run({ onFailure: (_, error) => (cluster.happened.push('is told'), error) });

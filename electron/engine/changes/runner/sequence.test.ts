@@ -95,7 +95,7 @@ function setUp() {
   return { deps, happened, sequence, writes: () => note('writes') };
 }
 
-it('a sequence of changes shares its lock and reason with each part, and releases the lock at the end', async () => {
+it('a sequence of admin operations shares its lock on the hosts and its stated reason with each of them, and releases the lock at the end', async () => {
   const { deps, happened, sequence, writes } = setUp();
   expect(await sequence({ cluster, steps: [part(writes), part(writes)] })).toMatchObject({ state: 'succeeded' });
   expect(happened.join()).toBe('shares the lock,writes,shares the lock,writes,releases');
@@ -106,7 +106,7 @@ it.for([
   ['node-1', undefined],
   ['node-2', 'notConfirmed'],
 ])(
-  'a part that deletes node-1 inherits the accepted deletion of %s, and its failure is %s',
+  'an operation that deletes node-1, in a sequence confirmed to delete %s, ends with the error %s',
   async ([subject, kind]) => {
     const { happened, sequence, writes } = setUp();
     const risks = [{ kind: 'deletion', subject: 'node-1', text: 'This deletes node-1.' }] as const;
@@ -120,7 +120,7 @@ it.for([
   },
 );
 
-it('a sequence keeps other changes out until it ends, also from a cluster that a part has created', async () => {
+it('a sequence of admin operations blocks other operations until it ends, also on a cluster that it has just created', async () => {
   const { happened, sequence } = setUp();
   const busy = { failure: { kind: 'busy', message: 'orders is busy with another operation: All.' } };
   expect(await sequence({ cluster, steps: [intruder] })).toMatchObject(busy);
@@ -129,13 +129,13 @@ it('a sequence keeps other changes out until it ends, also from a cluster that a
   expect(await sequence({ steps: [intruder] })).toMatchObject({ state: 'succeeded' });
 });
 
-it('a sequence is no conflict for a change that is nested in one of its parts', async () => {
+it('a sequence of admin operations does not block an operation that is nested in one of its own', async () => {
   const { happened, sequence, writes } = setUp();
   await sequence({ cluster, steps: [part((work) => runNestedChange(work, change, { order: [writes] }))] });
   expect(happened).toContain('writes');
 });
 
-it('a sequence is refused during another operation on its cluster', async () => {
+it('a sequence of admin operations is refused during another operation on its cluster', async () => {
   const { deps, sequence } = setUp();
   const { promise, resolve } = Promise.withResolvers<string>();
   deps.operations.begin({ kind: 'clusterBackup', title: 'Back up', clusterId: cluster.clusterId }, () => promise);
@@ -144,7 +144,7 @@ it('a sequence is refused during another operation on its cluster', async () => 
   });
 });
 
-it('stopping a sequence stops its running part', async () => {
+it('stopping a sequence of admin operations stops the one that is running', async () => {
   const { deps, happened, sequence, writes } = setUp();
   const stopsWhole: Actions[0] = ({ run }) =>
     new Promise((resolve) => {
@@ -155,7 +155,7 @@ it('stopping a sequence stops its running part', async () => {
   expect(happened.join()).toBe('shares the lock,releases');
 });
 
-it('a sequence with refusals does not begin', async () => {
+it('a sequence of admin operations does not begin if its plan has reasons to refuse', async () => {
   const { happened, sequence, writes } = setUp();
   const plan = { cluster, steps: [part(writes)] };
   const obstacle = new FailureError({ kind: 'notConfirmed', message: 'No.', nextStep: 'Type it.' });
@@ -164,7 +164,7 @@ it('a sequence with refusals does not begin', async () => {
   expect(happened).toEqual([]);
 });
 
-it('a part that begins after its sequence was stopped is stopped too', async () => {
+it('an admin operation that begins after the sequence it belongs to was stopped is stopped too', async () => {
   const { deps, sequence } = setUp();
   const stops: ChangeStep<ChangeStepContext<Deps, null>> = {
     id: 'stop',
@@ -186,7 +186,7 @@ it.each([
   [['No.'], { failure: { kind: 'refused' } }, 'checks,reads'],
   [[outdatedPreviewError('restore', 'orders', 'other data')], { failure: { kind: 'consentOutdated' } }, 'checks,reads'],
 ])(
-  'a change that is planned later reads its facts in its operation, before the lock (%#)',
+  "an admin operation that is planned only after it has started reads the cluster's state before it locks the hosts (%#)",
   async (refusals, end, order) => {
     const { deps, happened, writes } = setUp();
     const checks = { id: 'check', title: 'Check', effect: 'none', run: () => happened.push('checks') } as const;

@@ -34,23 +34,23 @@ const learning = { sample: { configuration: { configId: 2, voters: [1, 3, 4], le
 it.each<[string, Example]>([
   ['a learner', { voters: 4, change: { 1: learning, 2: learning, 3: learning, 4: stopped } }],
   ['a node of a cluster that is down anyway', { voters: 3, leader: 2, change: { 1: stopped, 3: stopped } }],
-])('a stop needs neither the maintenance lock nor a wait for %s', async (_, example) => {
+])('no maintenance lock or wait is needed to stop %s', async (_, example) => {
   const cluster = new ScriptedCluster(example);
   expect([await stop(cluster), cluster.happened]).toEqual([null, []]);
 });
 
-it('with an accepted outage, a stop asks for the maintenance lock but proceeds if it is refused', async () => {
+it("with an accepted outage, stopping a node asks for the cluster's maintenance lock but proceeds if it is refused", async () => {
   const cluster = answering(refusal);
   expect([await stop(cluster, true), cluster.happened]).toEqual([null, ['takeTurn']]);
 });
 
-it('a stop decides from fresh samples if the nodes answer that there are too few voters', async () => {
+it('stopping a node checks the quorum from fresh status reports if the nodes refuse the maintenance lock for having too few voters', async () => {
   const becoming = (next: Example) => stop(Object.assign(answering({ kind: 'tooFewVoters', reason: '' }), { next }));
   expect(await becoming(whole)).toBeNull();
   expect(await becoming(withoutThird)).toMatchObject({ kind: 'wouldLoseQuorum' });
 });
 
-it('a stop that the nodes refuse proceeds only if they call the node idle and it is not seen working', async () => {
+it('a node is stopped although its peers refuse the maintenance lock only if they report it as idle and it is not seen working', async () => {
   const restarting = { voters: 3, change: { 2: down('restarting') } };
   const idle = { ...refusal, isIdle: true };
   expect(await stop(answering(idle, restarting))).toBeNull();
@@ -58,7 +58,7 @@ it('a stop that the nodes refuse proceeds only if they call the node idle and it
   expect(await stop(answering(refusal, restarting))).toMatchObject({ kind: 'wouldLoseQuorum' });
 });
 
-it('a stop decides from fresh samples if no node answers the request for the maintenance lock', async () => {
+it('stopping a node checks the quorum from fresh status reports if no node answers the request for the maintenance lock', async () => {
   const becoming = (next: Example) => {
     const cluster = new ScriptedCluster(whole);
     cluster.next = next;
@@ -68,7 +68,7 @@ it('a stop decides from fresh samples if no node answers the request for the mai
   expect(await becoming(withoutThird)).toMatchObject({ kind: 'wouldLoseQuorum' });
 });
 
-it('a stop requests the maintenance lock from another working node, and releases only its own lock', async () => {
+it("stopping a node requests the cluster's maintenance lock from another working node, and releases only its own lock", async () => {
   const cluster = new ScriptedCluster({
     voters: 5,
     leader: 3,
@@ -84,7 +84,7 @@ it('a stop requests the maintenance lock from another working node, and releases
   ]);
 });
 
-it('a refused stop advises how to regain a quorum that can spare the node', async () => {
+it('a refusal to stop a node advises how to regain a quorum that can spare it', async () => {
   const routesOf = async (example: Example) =>
     (await stop(new ScriptedCluster(example)))?.remedies?.map(({ kind }) => kind);
   expect(await routesOf(withoutThird)).toEqual(['startNode']);
@@ -92,7 +92,7 @@ it('a refused stop advises how to regain a quorum that can spare the node', asyn
   expect(await routesOf({ voters: 3, change: { 3: { ageMs: 60_000 } } })).toContain('replaceNode');
 });
 
-it('a learner is stopped even if a voter from the preview no longer serves', async () => {
+it('stopping a learner proceeds even if a voter that served at the time of the preview no longer does', async () => {
   const cluster = new ScriptedCluster({
     voters: 4,
     change: { 1: learning, 2: learning, 3: learning, 4: down('restarting') },

@@ -10,7 +10,7 @@ it.each([
   ['only a load balancer is reached', 'a b c', { lb: [1, 1] }, null],
   ['all members advertise the load balancer', 'lb lb lb', { lb: [0] }, null],
   ["other members answer at a member's address", 'a b c', { a: [0, 1] }, null],
-])("a source's indirect endpoints are identified correctly if %s", (_, advertised, answered, expected) => {
+])('a standby detects which source endpoints are load balancers if %s', (_, advertised, answered, expected) => {
   const members = advertised.split(' ').map((url, at) => ({ ID: BigInt(at), clientURLs: [url] }));
   const answers = Object.entries<number[]>(answered).flatMap(([endpoint, ids]) =>
     ids.map((id) => ({ endpoint, memberId: BigInt(id) })),

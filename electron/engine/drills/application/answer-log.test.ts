@@ -22,7 +22,7 @@ it.each([
   ['.|?.', 'no success seen for 1.1 s', true, false],
   ['.|.?', 'no success seen after healing', null, false],
   ['xxx', 'unknown', null, false],
-])('the application probe results %s are judged as %s', (story, seen, holds, aborts) => {
+])('in a chaos drill, the app health checks %s are judged as %s', (story, seen, holds, aborts) => {
   const drill = drillWith('name: db, tcp: "db:1", may fail for: 3 s, abort after: 4 s');
   const log = new AppProbeAnswerLog(drill.probes[0] as AppProbe);
   for (const [at, sign] of [...story].entries()) {
@@ -52,14 +52,14 @@ it.each([
   ['run: x', 2001, 2001, 2001],
   ['run: x', 2000, 0, 0],
   ['promql: up, at least: 1', 15_000, 0, 15_000],
-])('with %s, good answers after %i ms are bad for %i ms', (entries, tookMs, longestBadMs, longestNotGoodMs) => {
+])('an app check (%s) that passes after %i ms is bad for %i ms', (entries, tookMs, longestBadMs, longestNotGoodMs) => {
   const log = new AppProbeAnswerLog(drillWith(`name: db, timeout: 60 s, ${entries}`).probes[0] as AppProbe);
   log.begin();
   for (const fromMs of [0, tookMs]) log.add({ state: 'good', detail: '', fromMs, toMs: fromMs + tookMs });
   expect(log.figures()).toMatchObject({ longestBadMs, longestNotGoodMs, totalBadMs: 2 * longestBadMs });
 });
 
-it('an application probe that still hangs counts as bad, for the abort condition and the report', async () => {
+it('in a chaos drill, an application health check that still hangs counts as failing, for the abort condition and the report', async () => {
   let nowMs = 0;
   const hanging = Promise.withResolvers<void>();
   const ask = vi
@@ -91,15 +91,15 @@ it.each([
   ['name: b, run: x, every: 1 ms', 'at least 100 ms'],
   ['name: b, promql: up', 'specify the acceptable values'],
   ['name: b, promql: up, at most: few', 'a number'],
-])('a drill file with the invalid probe %s is refused', (probe, reason) => {
+])('a chaos drill with the invalid app health check %s is refused', (probe, reason) => {
   expect(() => drillWith('name: first, run: x', probe)).toThrow(reason);
 });
 
-it("a probe's quoted values are kept exactly as written", () => {
+it('a chaos drill file keeps the quoted values of an application health check exactly as written', () => {
   const [probe] = drillWith('name: a, run: "! x", contains: " 1 "').probes;
   expect(probe?.question).toMatchObject({ command: '! x', contains: ' 1 ' });
 });
 
-it('no built-in drill has an application probe, so none runs a probe command', () => {
+it('no built-in chaos drill has an application health check, so none runs such a command', () => {
   expect(builtInDrills.flatMap((text) => parseDrill(text, 'shipped').probes)).toEqual([]);
 });

@@ -45,7 +45,7 @@ const nothing: KeyValueOutput = { kind: 'get', found: null };
 const wrote = (revision: number): KeyValueOutput => ({ kind: 'put', revision });
 const swapped = (revision: number): KeyValueOutput => ({ kind: 'swapped', revision });
 
-test('the checker accepts linearizable histories of a register', () => {
+test('the linearizability checker accepts valid histories of a register', () => {
   expect(register([])).toBe('ok');
   expect(register([read(null, 0, 1), write('a', 2, 3), read('a', 4, 5)])).toBe('ok');
   // The writes are concurrent, so both orders are possible.
@@ -72,11 +72,11 @@ test.each<[string, RegisterOp[]]>([
   ['an open write taken back', [write('a', 0), read('a', 1, 2), read(null, 3, 4)]],
   ['an open write done twice', [write('a', 0), write('b', 0), read('a', 1, 2), read('b', 3, 4), read('a', 5, 6)]],
   ['an open write before its call', [read('a', 0, 1), write('a', 2)]],
-])('the checker reports a violation for a register with %s', (_, history) => {
+])('the linearizability checker rejects a register history with %s', (_, history) => {
   expect(register(history)).toBe('violation');
 });
 
-test('the checker accepts linearizable histories of a key with revisions', () => {
+test('the linearizability checker accepts valid histories of a key with revisions', () => {
   expect(
     keyValue([kv(put('a'), wrote(5), [0, 1]), kv(cas('a5', 'b'), swapped(9), [2, 3]), kv(get, found('b', 9), [4, 5])]),
   ).toBe('ok');
@@ -131,11 +131,11 @@ test.each<[string, KeyValueOp[]]>([
     'an open swap whose comparison could not hold',
     [kv(put('a'), wrote(5), [0, 1]), kv(cas('a4', 'c'), null, [2, 2]), kv(get, found('c', 6), [3, 4])],
   ],
-])('the checker reports a violation for a key with %s', (_, history) => {
+])("the linearizability checker rejects a key's history with %s", (_, history) => {
   expect(keyValue(history)).toBe('violation');
 });
 
-test('the counterexample for a long history has only the operations that contradict each other', () => {
+test("the linearizability checker's counterexample for a long history has only the operations that contradict each other", () => {
   const quiet = Array.from({ length: 300 }, (_, at) => [
     write(`v${at}`, at * 4, at * 4 + 1),
     read(`v${at}`, at * 4 + 2, at * 4 + 3),
@@ -159,7 +159,7 @@ test('the counterexample for a long history has only the operations that contrad
   ]);
 });
 
-test('a partitioned history gets the verdict of its worst partition, and a violation names that partition', () => {
+test('a history checked for linearizability in independent partitions gets the worst result of any, and a violation names its partition', () => {
   const on = (key: string, input: KeyValueInput) => ({ ...input, key });
   const history = [
     kv(on('x', put('a')), wrote(2), [0, 1]),
@@ -175,7 +175,7 @@ test('a partitioned history gets the verdict of its worst partition, and a viola
   expect(checkPartitions(keyValueModel, history.slice(0, 2), { partitionOf, maxSteps: 0 }).kind).toBe('unknown');
 });
 
-test('the checker returns unknown when it exceeds its step budget', () => {
+test('the linearizability checker returns unknown when it exceeds its budget of search steps', () => {
   expect(checkLinearizable(registerModel, [write('a', 0, 1), write('b', 2, 3), read('b', 4, 5)], 1).kind).toBe(
     'unknown',
   );
@@ -243,7 +243,7 @@ function bruteForce<State extends object, Input, Output>(
   });
 }
 
-test('the checker agrees with a brute-force search on small random register histories', () => {
+test('the linearizability checker agrees with a brute-force search on small random register histories', () => {
   const random = new Random(11);
   const counts = { ok: 0, violation: 0 };
   for (let round = 0; round < 2000; round++) {
@@ -277,7 +277,7 @@ function randomRequest(random: Random): [KeyValueInput, KeyValueOutput] {
   return [{ kind, key: 'k', expected: state(), value: random.pick(['a', 'b']) }, output];
 }
 
-test('the checker agrees with a brute-force search on small random key histories', () => {
+test('the linearizability checker agrees with a brute-force search on small random key histories', () => {
   const random = new Random(12);
   const counts = { ok: 0, violation: 0 };
   for (let round = 0; round < 20_000; round++) {
@@ -293,7 +293,7 @@ test('the checker agrees with a brute-force search on small random key histories
   expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(2000);
 });
 
-test('the checker decides 2,500 operations of 8 clients, some without a result, with short counterexamples', () => {
+test('the linearizability checker decides 2,500 operations of 8 clients, some without a result, with short counterexamples', () => {
   const random = new Random(5);
 
   for (const values of [0, 4]) {

@@ -15,7 +15,7 @@ function read(value: string | null, calledAt: number, returnedAt: number): Regis
   return { client: 2, input: { kind: 'read' }, calledAt, returned: { at: returnedAt, output: value } };
 }
 
-test('the unique-write checker rejects stale reads, lost writes and reads of values not yet written', () => {
+test('the linearizability checker for uniquely valued writes rejects stale reads, lost writes and reads of values not yet written', () => {
   const stale = [write('a', 0, 1), write('b', 2, 3), read('b', 4, 5), read('a', 6, 7)];
   expect(checkUniqueWriteHistory(stale)?.join()).toContain('read → a');
   expect(checkUniqueWriteHistory([read('never written', 0, 1)])).not.toBeNull();
@@ -23,17 +23,17 @@ test('the unique-write checker rejects stale reads, lost writes and reads of val
   expect(checkUniqueWriteHistory([write('a', 0, 1), read(null, 2, 3)])).not.toBeNull();
 });
 
-test('the unique-write checker lets unknown writes apply late or never, and treats ties as concurrent', () => {
+test('the linearizability checker for uniquely valued writes lets unanswered writes apply late or never, and treats equal times as concurrent', () => {
   expect(checkUniqueWriteHistory([write('a', 0, null), write('b', 1, 2), read('b', 3, 4), read('a', 5, 6)])).toBeNull();
   expect(checkUniqueWriteHistory([write('a', 0, null), read(null, 9, 10)])).toBeNull();
   expect(checkUniqueWriteHistory([write('a', 0, 1), read(null, 1, 2)])).toBeNull();
 });
 
-test('the unique-write checker throws for a history in which a value is written twice', () => {
+test('the linearizability checker for uniquely valued writes throws for a history in which a value is written twice', () => {
   expect(() => checkUniqueWriteHistory([write('a', 0, 1), write('a', 2, 3)])).toThrow(RangeError);
 });
 
-test('the unique-write checker agrees with the general checker on random histories', () => {
+test('the linearizability checker for uniquely valued writes agrees with the general one on random histories', () => {
   let state = 1;
   const draw = (below: number): number => {
     state = (Math.imul(state, 1103515245) + 12345) >>> 0;

@@ -21,15 +21,15 @@ it.each([
   ['run: a, undo: b, on: admin', '"for" is missing'],
   ['run: a, undo: "b\\u202e", on: admin, for: 5 s', 'invisible character'],
   ['run: a, undo: b /srv/$SYNOD_HOST, on: admin, for: 5 s', 'would be empty'],
-])('the invalid custom fault %s is refused', (step, why) => expect(() => preview(step)).toThrow(why));
+])('a drill with the invalid scripted fault %s is refused', (step, why) => expect(() => preview(step)).toThrow(why));
 
-it("a custom fault's preview lists its commands once, and refuses a target that is not one known host", () => {
+it("the preview of a chaos drill lists a user-scripted fault's commands once, and refuses a target that is not one known host", () => {
   const on = (place: string) => preview(`run: a, undo: true, on: ${place}, for: 5 s`);
   expect(on('admin').stepCommands).toEqual([{ on: 'admin', run: 'a', undo: 'true' }]);
   expect(['admin', 'leader', 'all', 'nowhere'].map((place) => on(place).refusals.length)).toEqual([0, 0, 2, 2]);
 });
 
-it('a retried custom fault with "stops: same" targets the same node, not the one that runs the undo', () => {
+it('a retried user-scripted fault with "stops: same" still means the node of the previous drill step, not the one that runs its commands', () => {
   const text = 'name: a\nsteps: [{restart: node-2}, {run: a, undo: b, on: node-3, stops: same, for: 5 s}]';
   const { steps } = parseDrill(text, 'a');
   const [moves, drilled] = [
@@ -47,11 +47,11 @@ it.each([
   ['on: same, stops: follower', 1],
   ['on: node-2, stops: leader', 1],
   ['on: follower, stops: follower', 1],
-])('the preview warns if a custom fault may stop the host that runs its undo: %s', (where, count) => {
+])("a drill's preview warns if a scripted fault may stop the host that undoes it: %s", (where, count) => {
   expect(preview(`run: a, undo: b, ${where}, for: 5 s`).warnings).toHaveLength(count);
 });
 
-it('the preview says that a custom fault stops writes if it stops a majority', () => {
+it('the preview of a chaos drill says that a user-scripted fault stops writes if it stops a majority of the nodes', () => {
   const stopping = (nodes: string) => preview(`run: a, undo: b, on: admin, for: 5 s, stops: ${nodes}`).stopsWrites;
   expect([stopping('leader'), stopping('majority')]).toEqual([null, expect.stringContaining('stops writes')]);
 });

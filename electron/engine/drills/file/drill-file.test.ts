@@ -17,7 +17,7 @@ function refusal(text: string): string {
   return 'taken';
 }
 
-describe('a drill file', () => {
+describe('a chaos drill file', () => {
   it('is parsed into its steps, expectations and abort conditions', () => {
     const text = drill(
       '  - isolate: leader # alone\n    for: 2 to 4 s\n  - heal: all',
@@ -77,7 +77,7 @@ describe('a drill file', () => {
   });
 });
 
-it('a duration range yields values within the range that vary with the seed', () => {
+it('a duration range in a chaos drill yields values within the range that vary with the random seed', () => {
   const duration = parseDuration('1.5 – 3 s');
   const drawn = Array.from({ length: 50 }, (_, seed) =>
     randomDurationMs('kind' in duration ? { fromMs: 0, toMs: 0 } : duration, new Random(seed)),

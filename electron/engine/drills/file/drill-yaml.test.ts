@@ -20,19 +20,19 @@ it.for([
     '- &s {kill: any, for: 2 s}\n- {<<: *s, for: 3 s}',
     '- {kill: any, for: 2 s}\n- {kill: any, for: 3 s}',
   ],
-] as const)('a YAML alias of %s is read as if it were written out', ([, aliased, written]) => {
+] as const)('in a chaos drill file, a YAML alias of %s is read as if written out', ([, aliased, written]) => {
   expect(stepsOf(aliased)).toEqual(stepsOf(written));
 });
 
-it('empty YAML documents in a drill file are ignored', () => {
+it('empty YAML documents in a chaos drill file are ignored', () => {
   expect(parse('---\n---\nname: mine\nsteps: [wait: 1 s]\n---\n# the end\n').name).toBe('mine');
 });
 
-it('a drill file may write true in upper case', () => {
+it('a chaos drill file may write the YAML boolean true in upper case', () => {
   expect(parse('name: a\nsteps: [wait: 1 s]\nexpect: {linearizable: TRUE}').expect).toHaveLength(4);
 });
 
-it('a drill file may nest 64 levels deep, and no deeper', () => {
+it('a chaos drill file may nest 64 levels deep, and no deeper', () => {
   expect(parse(repeats(30)).steps).toHaveLength(1);
   expect(() => parse(repeats(31))).toThrow('line 2: lists and maps can be nested at most 64 levels deep');
 });
@@ -55,4 +55,4 @@ it.for([
   ['a map for a text', 'name: a\nabout:\n  ticket: 1\nsteps: [wait: 1 s]', 'line 2: "about" must be a string'],
   ['a map among names', 'name: a\nsteps:\n- {kill: [any, {a: b}], for: 2 s}', 'line 3: "kill" must be a string'],
   ['an unknown encoding', '# \ufffd\nname: a\nabout: \ufffd\nsteps: [wait: 1 s]', 'line 3: the text is not in UTF-8'],
-] as const)('a drill with %s is refused', ([, text, message]) => expect(() => parse(text)).toThrow(message));
+] as const)('a chaos drill file with %s is refused', ([, text, message]) => expect(() => parse(text)).toThrow(message));

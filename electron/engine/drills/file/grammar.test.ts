@@ -6,7 +6,7 @@ import { drillGrammar } from './grammar.ts';
 const valuesOf = ({ name, values, names }: DrillGrammarEntry) =>
   name === 'steps' ? ['[{wait: 1 s}]'] : [...values, ...(names ? ['one'] : [])];
 
-it.each(drillGrammar.steps)('every value that the grammar suggests for the step $name is parsed', (step) => {
+it.each(drillGrammar.steps)('every value suggested for the chaos drill step $name is valid', (step) => {
   expect(valuesOf(step)).not.toEqual([]);
   const needed = step.settings.filter(({ isOptional }) => !isOptional);
   for (const value of valuesOf(step))
@@ -16,7 +16,7 @@ it.each(drillGrammar.steps)('every value that the grammar suggests for the step 
     }
 });
 
-it.each(['expect', 'abort'] as const)('every entry that the grammar suggests under %s is parsed', (place) => {
+it.each(['expect', 'abort'] as const)('every entry suggested under %s in a chaos drill file is valid', (place) => {
   for (const { name, values } of drillGrammar[place])
     expect(() => parseDrill(`name: a\nsteps: [{wait: 1 s}]\n${place}: {${name}: ${values[0]}}`, 'a')).not.toThrow();
 });

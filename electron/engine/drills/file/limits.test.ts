@@ -26,12 +26,12 @@ it.each<[text: string, min: number, max: number]>([
   [step('slow disk: leader, for: 2 s, delay: N ms'), 1, 10_000],
   [step('starved cpu: leader, for: 2 s, cpu: N %'), 2, 90],
   [step('crash loop: leader, for: 2 s, up: N ms'), 100, 60_000],
-])('the drill %j accepts N only from %d to %d', (text, min, max) => {
+])('the chaos drill file %j accepts N only from %d to %d', (text, min, max) => {
   const taken = [min - 1, min, max, max + 1].map((value) => isTaken(text.replace('N', String(value))));
   expect(taken).toEqual([false, true, true, false]);
 });
 
-it('a drill may have 20 probes, but not 21', () => {
+it('a chaos drill may have 20 application health checks, but not 21', () => {
   const probes = (length: number) => Array.from({ length }, (_, at) => `{name: p${at}, tcp: "db1:5432"}`).join();
   expect([20, 21].map((count) => isTaken(`${step('wait: 1 s')}\nprobes: [${probes(count)}]`))).toEqual([true, false]);
 });

@@ -26,7 +26,7 @@ function movesOf(written: string, sites: readonly string[] = []) {
   return steps.map((step) => moves.of(step, { clusterId: 'c-00000001', nodes: labelled, leader: 2 }));
 }
 
-it.each(faultKinds)('the fault %s has a drill step that accepts its settings', (kind) => {
+it.each(faultKinds)('the injectable fault %s has a chaos drill step that accepts its settings', (kind) => {
   const { on, settings } = faultDescriptionOf(kind);
   const entries = settings.map((name) => {
     const setting = faultSettings[name];
@@ -36,7 +36,7 @@ it.each(faultKinds)('the fault %s has a drill step that accepts its settings', (
   expect(move).toMatchObject({ kind: 'act', action: { ...faultFields(kind, {}), ttlMs: 2000 } });
 });
 
-it("a leader-site cut isolates the leader's site by label, and is refused if the rest has no majority", () => {
+it("a chaos drill step that cuts off the leader's site finds the site's hosts by label, and is refused if the rest has no majority", () => {
   expect(movesOf('cut: leader-site, for: 2 s', ['b', 'a', 'b', 'a', 'c'])).toEqual(
     movesOf('isolate: "node-2, node-4", for: 2 s'),
   );
@@ -44,7 +44,7 @@ it("a leader-site cut isolates the leader's site by label, and is refused if the
   expect(movesOf('cut: leader-site, for: 2 s')).toEqual(movesOf('cut: leader-in-minority, for: 2 s'));
 });
 
-it('a "cut clients" step passes on which clients it affects and where it acts', () => {
+it('the chaos drill step "cut clients" passes on which client addresses to block, and that the node itself should block them', () => {
   const [move] = movesOf('cut clients: all, from: [db1, "fd00::/64"], in: node, for: 2 s');
   expect(move).toMatchObject({ action: { clients: ['db1', 'fd00::/64'], actsIn: 'node' } });
 });
@@ -63,7 +63,7 @@ it.each([
   ['restart: any; Failover: SAME', 'restart: any; failover: same'],
   ['until: new-leader; Heal: ALL', 'until: new leader; heal: all'],
   ['pause_client: lock-holder, for: 3 s, fencing: False', 'pause client: lock holder, for: 3 s, fencing: false'],
-])('the step "%s" means the same as "%s"', (typed, clean) => {
+])('the chaos drill step "%s" means the same as "%s"', (typed, clean) => {
   expect(movesOf(clean).map((move) => typeof move)).not.toContain('string');
   expect(movesOf(typed)).toEqual(movesOf(clean));
 });
@@ -81,4 +81,4 @@ it.each([
   ['lossy links: leader, for: 2 s, loss: 30', '"loss"'],
   ['kill: leader, for: 2 s, For: 9 s', '"For" is specified twice'],
   ['full-disk: leader, full_disk: follower, for: 2 s', '"full_disk" is specified twice'],
-])('the invalid step "%s" is refused', (typed, message) => expect(() => movesOf(typed)).toThrow(message));
+])('the invalid chaos drill step "%s" is refused', (typed, message) => expect(() => movesOf(typed)).toThrow(message));

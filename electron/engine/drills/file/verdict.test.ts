@@ -9,7 +9,7 @@ const drill = (rest: string, steps = '{wait: 1 s}') =>
   parseDrill(`name: mine\nsteps: [${steps}]\n${rest}`, 'mine.yaml');
 const LOCK_STEP = '{pause client: lock holder, for: 2 s}';
 
-describe('a drill file', () => {
+describe('a chaos drill file', () => {
   test.for([
     ['expect: {leader changes: N}', 199, 200],
     ['expect: {p99 latency: N ms}', 1400, 1401],
@@ -44,7 +44,7 @@ describe('a drill file', () => {
   });
 });
 
-describe('the verdict of a drill', () => {
+describe('the result of a chaos drill', () => {
   const clean: DrillMetrics = {
     operations: 1000,
     writes: 500,
@@ -78,7 +78,7 @@ describe('the verdict of a drill', () => {
     ['leader changes: 0', 'leaderChanges', 0],
     ['', 'lostWrites', 0],
     ['', 'staleLockWrites', 0],
-  ] as const)('under "%s" passes with %s at %i and fails with one more', ([limits, figure, most]) => {
+  ] as const)('that expects "%s" is a pass with %s at %i, and a failure with one more', ([limits, figure, most]) => {
     expect([most, most + 1].map((seen) => verdict(limits, { [figure]: seen }))).toEqual(['pass', 'fail']);
   });
 
@@ -87,21 +87,21 @@ describe('the verdict of a drill', () => {
     expect(verdicts).toEqual(['fail', 'unknown']);
   });
 
-  test('is unknown if a figure is unknown or the recovery is not confirmed', () => {
+  test('is unknown if a measurement is missing or the cluster was not seen to recover', () => {
     const unknowns = [{ lostWrites: null }, { linearizable: null }, { p99Ms: null }, { operations: 0 }];
     for (const seen of unknowns) expect(verdict('p99 latency: 1 s, errors: 1 %', seen)).toBe('unknown');
     expect(verdict('', {}, null, ['node-1 does not answer.'])).toBe('unknown');
     expect(verdict('write gap: 1 s', { writeGapMs: 2000, lostWrites: null })).toBe('fail');
   });
 
-  test('of a drill that ended early is a failure only if a guarantee is broken', () => {
+  test('that ended early is a failure only if a consistency guarantee is broken', () => {
     const ended = new Ended('aborted', 'the drill was stopped');
     const seen = [{}, { writeGapMs: 2000 }, { lostWrites: 1 }, { linearizable: false }];
     expect(seen.map((one) => verdict('write gap: 1 s', one, ended))).toEqual(['aborted', 'aborted', 'fail', 'fail']);
   });
 });
 
-describe('an abort condition', () => {
+describe("a chaos drill's abort condition", () => {
   const calm: DrillVitals = { elapsedMs: 0, longestGapMs: 0, recentErrors: 0, leaderChanges: 0, nodesDown: 0 };
 
   test.for([

@@ -26,7 +26,7 @@ const savedIn = (store: FleetStore) =>
     .map(({ text }) => text);
 const failure = (facts: object) => expect.objectContaining({ failure: expect.objectContaining(facts) });
 
-it('a saved drill is overwritten only on request', () => {
+it('a saved chaos drill is overwritten only on request', () => {
   const store = emptyStore();
   saveDrill(store, drill('mine'));
   saveDrill(store, drill('mine'));
@@ -41,7 +41,7 @@ it('a saved drill is overwritten only on request', () => {
   expect(savedIn(store)).toEqual([]);
 });
 
-it('an invalid drill is not saved, and a built-in drill cannot be replaced or deleted', () => {
+it('an invalid chaos drill is not saved, and a built-in one cannot be replaced or deleted', () => {
   const store = emptyStore();
   expect(() => saveDrill(store, drill('mine', -1))).toThrow(failure({ kind: 'drillInvalid', line: 2 }));
   expect(() => saveDrill(store, { ...drill('chain'), replace: true })).toThrow(
@@ -51,6 +51,6 @@ it('an invalid drill is not saved, and a built-in drill cannot be replaced or de
   expect(savedIn(store)).toEqual([]);
 });
 
-it('every built-in drill states the question that it answers', () => {
+it('every built-in chaos drill has a description that states the question it answers', () => {
   expect(listBuiltInDrills().filter(({ question }) => !question?.endsWith('?'))).toEqual([]);
 });

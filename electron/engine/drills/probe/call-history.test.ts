@@ -20,7 +20,7 @@ async function figuresWith(kept: readonly string[] | null) {
   return { ...new ProbeCallStats(() => 0).figures(), watches: intact, leases: intact, leaderChanges: 0, ...judged };
 }
 
-it('the history check finds a lost write that was overwritten before any client read it', async () => {
+it("a chaos drill's consistency check finds a lost write that was overwritten before any client read it", async () => {
   expect(await figuresWith(['b'])).toMatchObject({
     lostWrites: 1,
     counterexample: [{ client: 'writer 1' }, { client: 'final read', text: 'get receipts/a → nothing' }],
@@ -32,7 +32,7 @@ it.each([
   [0, { a: 2, b: 3 }, 'b'],
   [0, { b: 2 }, 'b'],
 ])(
-  'counts %i late writes if "a" fails, "b" succeeds, and their revisions are %j',
+  'a chaos drill counts %i writes as applied after their failure if put "a" fails, put "b" then succeeds, and their revisions are %j',
   async (lateWrites, revisions, last) => {
     const history = new CallHistory();
     const client = history.addClient('writer 1');
@@ -56,7 +56,7 @@ it.each([
   ['unknown', ['a', 'b'], { unhealed: ['A fault may be left.'] }],
   ['aborted', ['a', 'b'], { ended: new Ended('aborted', 'stopped') }],
   ['fail', ['b'], { ended: new Ended('aborted', 'stopped') }],
-])('the verdict is %s with the receipts %j and %j', async (verdict, kept, more) => {
+])("a chaos drill's result is %s if it finds the writes %j afterwards, given %j", async (verdict, kept, more) => {
   const drill = parseDrill('{name: mine, steps: [{wait: 1 s}]}', 'mine.yaml');
   const findings = { figures: await figuresWith(kept), ended: null, unhealed: [], ...more };
   expect(drillVerdictOf(drill.expect, findings).verdict).toBe(verdict);

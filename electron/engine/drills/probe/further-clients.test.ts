@@ -15,7 +15,7 @@ it.each([
   [[2, 4, 4, 5], 1, 'n repeated revision 4'],
   [[2, 5, 4], 1, 'n sent revision 4 after 5'],
   [[2, 3, 4, 5], 1, 'n sent a change at revision 3 that the cluster does not hold'],
-])('the watch check judges a watch that received %j instead of 2, 4 and 5', (revisions, violations, first) => {
+])('a drill judges a watch that got the revisions %j when 2, 4 and 5 were written', (revisions, violations, first) => {
   const events = revisions.map((revision) => ({ key: 'k', revision, node: 'n' }));
   const written = new Map([1, 2, 4, 5].map((revision) => [revision, 'k']));
   expect(judgeWatchGuarantee({ events, excused: [{ from: 0, to: 2 }] }, written)).toMatchObject({ violations, first });
@@ -27,7 +27,7 @@ it.each([
   ['end because the renewal is slow', { lastsMs: 2000, renewalMs: 2100, drillMs: 5000 }, null],
   ['are renewed in time only after the drill', { lastsMs: 2000, renewalMs: 900, drillMs: 5000 }, 0],
   ['are younger than their first renewal', { lastsMs: 2000, renewalMs: 10, drillMs: 100 }, 0],
-])('the lease check judges leases that %s', async (_, { lastsMs, renewalMs, drillMs }, violations) => {
+])('a chaos drill checks for early expiry if leases %s', async (_, { lastsMs, renewalMs, drillMs }, violations) => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
@@ -62,7 +62,7 @@ it('the load generator counts a 10 s stall in a 27 s run as 100 failed calls of 
   expect(log.figures()).toMatchObject({ operations: 270, errors: 100 });
 });
 
-it("a console that is too slow for the load's rate gives the verdict unknown, and stays responsive", async () => {
+it('a chaos drill whose load generator cannot keep up with the requested rate has an unknown result, and the admin console stays responsive', async () => {
   let nowMs = 0;
   const log = new ProbeCallStats(() => nowMs);
   const call = async () => (nowMs += 1) as never;
@@ -77,7 +77,7 @@ it("a console that is too slow for the load's rate gives the verdict unknown, an
   expect(pause.mock.calls.length).toBeGreaterThanOrEqual(100);
 });
 
-it("a drill's load is refused if it exceeds the console's limits or the cluster's quota", () => {
+it("a chaos drill's client load is refused if it exceeds the load generator's limits or the cluster's storage quota", () => {
   const loadOf = (entries: string) => parseDrill(`name: a\nsteps: [{wait: 1 s}]\nload: {${entries}}`, 'a').load;
   for (const entries of ['rate: 0', 'rate: 5001', 'rate: 1, value size: big', 'rate: 33, value size: 1 MiB'])
     expect(() => loadOf(entries)).toThrow('line 3');

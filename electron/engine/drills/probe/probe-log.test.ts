@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ProbeCallStats } from './probe-log.ts';
 
-it('the call statistics report the longest write gap, including one that is still open', () => {
+it("a chaos drill's statistics report the longest time without an acknowledged write, even if it has not ended yet", () => {
   let now = 1000;
   const log = new ProbeCallStats(() => now);
   const write = (atMs: number) => log.answered({ calledAt: atMs - 5, returnedAt: (now = atMs), isWrite: true });
@@ -34,7 +34,7 @@ it('the call statistics report the longest write gap, including one that is stil
   });
 });
 
-it('the call statistics exclude connection time from write gaps, and count calls that were held up', () => {
+it("a chaos drill's statistics do not count time spent connecting as write downtime, and count calls that were held up", () => {
   let now = 0;
   const log = new ProbeCallStats(() => now, 100);
   for (const calledAt of [2000, 2400]) log.answered({ calledAt, returnedAt: (now = calledAt + 250), isWrite: true });

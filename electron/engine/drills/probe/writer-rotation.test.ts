@@ -11,10 +11,10 @@ function usedAfter(...outages: number[][]): Set<number> {
   return new Set(attempts.all.map(({ attempt }) => attempt % 3));
 }
 
-it("the drill's writers stay spread over two nodes through a series of faults", () => {
+it("a chaos drill's writing clients stay spread over two nodes through a series of faults", () => {
   expect(usedAfter([0], [1])).toEqual(new Set([0, 2]));
 });
 
-it("all of the drill's writers move to the only node that answers", () => {
+it("all of a chaos drill's writing clients move to the only node that answers", () => {
   expect(usedAfter([0, 1])).toEqual(new Set([2]));
 });

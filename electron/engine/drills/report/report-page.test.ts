@@ -43,7 +43,7 @@ const report: DrillReport = {
   previous: null,
 };
 
-it('the HTML report of a drill escapes all text, and loads no external resources', () => {
+it('the HTML report of a chaos drill escapes all text, and loads no external resources', () => {
   const { html } = drillReportPage(report);
   expect(html).toContain('&#60;script&#62;alert(1)&#60;/script&#62;');
   expect(html).toContain('&#34;because&#34; &#38; so on');
@@ -51,14 +51,14 @@ it('the HTML report of a drill escapes all text, and loads no external resources
   expect(html).toContain("default-src 'none'");
 });
 
-it("the report's chart shades the seconds in which a fault was active", () => {
+it("the chart in a chaos drill's report shades the seconds in which a fault was active", () => {
   const chart = drillReportPage(report).pictures.find(({ title }) => title.startsWith('Acknowledged'))?.svg ?? '';
   const [, x, width] = /x="([\d.]+)" y="0" width="([\d.]+)" class="shade"/.exec(chart) ?? [];
   const placeOf = (label: string) => Number(new RegExp(`<text x="([\\d.]+)"[^>]*>${label}<`).exec(chart)?.[1] ?? -1);
   expect([Number(x), Number(x) + Number(width)]).toEqual([placeOf('1 s'), placeOf('3 s')]);
 });
 
-it("the report's chart draws a write gap shorter than one bar at its position and to scale", () => {
+it("the chart in a chaos drill's report draws a write outage shorter than one bar at its position and to scale", () => {
   const writeGaps = [
     { fromMs: 1000, toMs: 1398 },
     { fromMs: 0, toMs: 110 },
@@ -71,7 +71,7 @@ it("the report's chart draws a write gap shorter than one bar at its position an
   expect(chart.indexOf('class="shade"')).toBeGreaterThan(chart.indexOf('class="gap"'));
 });
 
-it('the report shows the prediction and the previous run beside the measured figures', () => {
+it("a chaos drill's report shows the predicted values and those of the previous run beside the measured ones", () => {
   const prediction = {
     ...report,
     figures: { ...figures, writeGapMs: 350 },
@@ -84,7 +84,7 @@ it('the report shows the prediction and the previous run beside the measured fig
   expect(html).toContain('another version of the file.<br>Not simulated: x.');
 });
 
-it('the report distinguishes a count of late writes from an unknown count', () => {
+it("a chaos drill's report distinguishes a known count of writes applied after their failure from an unknown count", () => {
   const prediction = { ...report, limits: [], isWhole: true };
   const previous = { ...report, isSameFile: true };
   const pageOf = (lateWrites: number) =>
@@ -95,7 +95,7 @@ it('the report distinguishes a count of late writes from an unknown count', () =
   expect(pageOf(0)).not.toContain('do not affect the verdict');
 });
 
-it('a drill report stored by 0.1.1 still opens', () => {
+it('a chaos drill report stored by release 0.1.1 still opens', () => {
   const store = new FleetStore({ path: join(temporaryDisk(), 'fleet.db'), clock: () => 0 });
   const { writeGaps: _gaps, lateWrites: _late, ...old } = figures;
   const { clientWays: _ways, ...rest } = { ...report, figures: old };
@@ -111,7 +111,7 @@ it('a drill report stored by 0.1.1 still opens', () => {
   store.close();
 });
 
-it('the report says whether the clients connected directly or through SSH, if that is known', () => {
+it("a chaos drill's report says whether its clients connected directly or through SSH, if that is known", () => {
   const pageOf = (...routes: ('direct' | 'ssh')[]) =>
     drillReportPage({ ...report, clientWays: routes.map((way, at) => ({ node: `node-${at + 1}`, way })) }).html;
   expect(pageOf('direct', 'direct')).toContain('The clients connected directly');
@@ -126,7 +126,7 @@ it.each([
   ['unknown', true, 'tests="2" failures="0" errors="1" skipped="0"'],
   ['aborted', true, 'tests="2" failures="0" errors="1" skipped="1"'],
   ['notInjected', true, 'tests="2" failures="0" errors="1" skipped="1"'],
-] as const)('JUnit output is green only for a passed drill (verdict %s, holds: %s)', (verdict, holds, counts) => {
+] as const)('JUnit output is green only for a passed drill (%s, expectation met: %s)', (verdict, holds, counts) => {
   const { junit } = drillReportPage({
     ...report,
     verdict,
@@ -137,7 +137,7 @@ it.each([
   expect(junit).not.toContain('<script');
 });
 
-it('a report stored without application probes is still listed, and compared with a later run', () => {
+it('a chaos drill report stored without application health checks is still listed, and compared with a later run', () => {
   const dir = mkdtempSync(join(tmpdir(), 'sy-'));
   const store = new FleetStore({ path: join(dir, 'fleet.db'), clock: () => 0 });
   onTestFinished(() => {
@@ -155,13 +155,13 @@ it('a report stored without application probes is still listed, and compared wit
   expect(html).toContain('<td>bad for 900 ms<td>&#60;script&#62;');
 });
 
-it('JUnit output gives each run of a repeated drill its own name', () => {
+it('JUnit output gives each run of a repeated chaos drill its own name', () => {
   const xml = toJunitXml(['a', 'b', 'a', 'a'].map((drill) => ({ drill, reason: 'left out' })));
   for (const names of [/(?<=<testsuite name=")[^"]+/g, /(?<=classname=")[^"]+/g])
     expect(xml.match(names)).toEqual(['a', 'b', 'a (run 2)', 'a (run 3)']);
 });
 
-it('the page of a drill series counts an unknown verdict as no result, not as a failure', () => {
+it('the summary page of a series of chaos drills counts an inconclusive drill as no result, not as a failure', () => {
   const html = drillSeriesPage([
     { ...report, verdict: 'pass' },
     { ...report, verdict: 'unknown' },
@@ -169,7 +169,7 @@ it('the page of a drill series counts an unknown verdict as no result, not as a 
   expect(html).toContain('<h1 class="unknown">1 of 2 drill runs passed on orders; 1 gave no result</h1>');
 });
 
-it('the page of a drill series summarizes by drill and by application, and shows real incidents', () => {
+it('the summary page of a series of chaos drills groups results by drill and by application, and shows failures that no drill injected', () => {
   const times = { longestBadMs: 4000, longestNotGoodMs: 4000, totalBadMs: 7000, slowestMs: [] };
   const probes = [{ name: 'shop', ...times, attempts: 9, afterHealing: 'good' as const, outages: [] }];
   const incidents = [{ cause: 'killed', title: 'Process killed', text: 'node-3 was killed', fromMs: 2000, toMs: 5000 }];

@@ -5,7 +5,7 @@ import { observedExample } from '../../monitoring/status/observed-under-test.ts'
 import { CustomFaults } from './custom-faults.ts';
 import { drilledClusterOf } from './running.ts';
 
-it('a healed custom fault is settled only once its undo is confirmed and its node was seen to stop', async () => {
+it('a chaos drill treats a user-scripted fault as over only once its undo command is confirmed and its node was seen to stop', async () => {
   const before = clusterStatusOf(observedExample({ voters: 3 }));
   const followed = { held: { run: { code: 0, said: '' }, failedUndo: null, undoneMsAgo: null } as HostCommandFault };
   const commands = { inject: async () => followed, poll: async () => null };
@@ -25,7 +25,7 @@ it.each([
   [false, false, 'notInjected'],
   [false, true, undefined],
   [true, false, undefined],
-])('a custom fault is void only if its target stays down (alive %s, then %s)', async (before, after, verdict) => {
+])('a fault counts as not injected only if its node stays down (up %s, then %s)', async (before, after, verdict) => {
   const commands = { inject: async () => ({ held: { run: { code: 0 }, undoneMsAgo: null } }) };
   const faults = new CustomFaults({ commands, store: { getHost: () => null } } as never);
   const node = { nodeId: 'n', name: 'node-1', hostId: 'h' };

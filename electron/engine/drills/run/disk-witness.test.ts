@@ -17,7 +17,7 @@ it.each<[string, NodeLogProgress | null, string | null, LogAfterStop | null, str
   ['a host that stays off', null, null, null, 'unknown'],
   ['a boot that is not certain', next(100), null, null, 'unknown'],
   ['a restart without a boot', next(100), 'old', null, undefined],
-])('the disk check after a power cut reports the right loss for %s', async (...[, after, bootId, files, lost]) => {
+])('a power cut drill reports the log data that the disk lost, given %s', async (...[, after, bootId, files, lost]) => {
   const reports = [first(100), null, after, after];
   const boots = ['old', bootId];
   const witness = new DurabilityWitness({ name: 'node-1', sample: first(10) } as MemberStatus, 'db1', {
@@ -35,7 +35,7 @@ it.each<[string, NodeLogProgress | null, string | null, LogAfterStop | null, str
   expect(witness.found.some(({ holds }) => holds)).toBe(lost === 'nothing');
 });
 
-it('the drives behind a mount are found under a RAID array and under btrfs', () => {
+it('a power cut drill finds the physical drives behind a mount under a RAID array and under btrfs', () => {
   const device = (name: string, number: string, ...children: object[]) => ({
     name,
     'maj:min': number,
@@ -54,7 +54,7 @@ it('the drives behind a mount are found under a RAID array and under btrfs', () 
   expect(['9:0 /dev/root', '0:41 c', '0:42 overlay'].map(under)).toEqual([['a-1', 'b-1'], ['c-1'], []]);
 });
 
-it('a torn log tail or an empty mount point does not count as damage by the drive', () => {
+it('a power cut drill does not blame the drive for a torn log tail or an empty mount point', () => {
   const log = { segments: [{ lastRecord: 7 }, { lastRecord: null }], damages: [{ kind: 'tornTail' }] };
   expect(parseLogAfterStop(JSON.stringify({ ...log, superblock: { contents: {} } }))).toEqual({
     foundUpTo: 7,

@@ -8,14 +8,14 @@ import { type Disturbances, judgeDisturbances, realIncidentsIn } from './disturb
 
 beforeEach(calmDown);
 
-test('a node that dies during a drill is named with its cause', () => {
+test("a chaos drill's report names a node that died unexpectedly during the drill, with the cause", () => {
   end(2, 'killed');
   const incidents = realIncidentsIn(facts, []);
   expect(incidents).toMatchObject([{ cause: 'killed', fromMs: 5000, toMs: 15_000 }]);
   expect(incidents[0]?.text).toContain('node-2 on db2 was killed');
 });
 
-test("a stop by one of the drill's steps is not a real incident", () => {
+test('a node that a chaos drill stops on purpose is not reported as an unplanned failure', () => {
   end(2, 'stopped');
   expect(realIncidentsIn(facts, [])).toHaveLength(1);
   expect(realIncidentsIn(facts, [{ step: '', startedAtMs: 4000, endedAtMs: 6000, outcome: 'done' }])).toEqual([]);
@@ -56,12 +56,12 @@ test.each([
   ['errors', 0.05],
   ['p99 latency', 100],
   ['leader changes', 1],
-] as const)('a missed limit on %s is unknown only if a real incident happened at that time', (name, limit) => {
+] as const)('a drill that misses its %s limit is inconclusive only if a real crash coincided', (name, limit) => {
   expect(summaryOf(name, limit, { incidents: [crash(10, 15)] })).toMatch(/^Unknown: .* spoiled.* node-2 was killed/i);
   expect(summaryOf(name, limit, { incidents: [crash(25, 30)] })).toMatch(/^Fail.* real incident .* node-2 was killed/i);
 });
 
-test('a drill fails if it also missed its limit outside the real incident, and passes in spite of one', () => {
+test('a chaos drill with an unplanned node crash still fails if it also missed its limit at another time, and passes if it met the limit', () => {
   expect(summaryOf('write gap', 2000, { incidents: [crash(10, 15)] })).toMatch(/^Fail/i);
   expect(summaryOf('write gap', 7000, { incidents: [crash(10, 15)] })).toMatch(/^Pass.* node-2 was killed/i);
 });
@@ -70,10 +70,10 @@ test.each([
   [span(10, 15), /^Unknown: .* computer stalled for 5 s/i],
   [span(25, 30), /^Fail.* computer stalled for 5 s/i],
   [span(10, 12), /^Fail[^.]*\.$/i],
-])("the console's stall %j spoils only a write gap that it mostly covers", (stall, summary) => {
+])('a freeze %j of the measuring computer excuses only write downtime it mostly covers', (stall, summary) => {
   expect(summaryOf('write gap', 4000, { stall })).toMatch(summary);
 });
 
-test('if the flight records were not read, the summary says that real incidents are unknown', () => {
+test("if the nodes' event recordings were not read, a chaos drill's summary says that it is unknown whether unplanned failures happened", () => {
   expect(summaryOf('write gap', 7000, { incidents: undefined })).toMatch(/^Pass.* not known whether a real incident/i);
 });

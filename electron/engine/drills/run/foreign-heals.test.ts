@@ -21,7 +21,7 @@ it.each([
   ['is still held, whatever the ledger says', { faults: [{ faultId: 'f' }] }, null],
   ['cannot be listed by its paused node', { isComplete: false }, null],
   ['the drill ends while the node is asked', { released: 'a' }, null],
-])('the detector of external heals gives the expected result for a fault that %s', async (_, change, found) => {
+])('a chaos drill tells whether someone else ended a fault that %s', async (_, change, found) => {
   const { nowMs, disables, released, ...answer } = { ...HEALED, ...change };
   const nodes = [{ nodeId: 'a', state: 'healed' }];
   const fault = { faultId: 'f', title: 'the cut', injectedAtUnixMs: 0, disables, nodes } as FaultView;

@@ -32,12 +32,12 @@ it.each<[string, () => unknown]>([
   ['partition node-2->node-3 for 10 s', () => hear(2, nothing, [3])],
   ['slow links node-2 for 10 s, delay 90 ms', () => hear(2, () => ({ roundTripMs: 180 }))],
   ['lossy links node-2 for 10 s, loss 25 %', () => hear(2, () => ({ heartbeats: 15, lostHeartbeats: 5 }))],
-])('the drill generated from an incident imitates the matching trouble with "%s"', (step, happen) => {
+])('a chaos drill generated from an incident imitates its cause with "%s"', (step, happen) => {
   happen();
   expect([faults(), caveats()]).toEqual([[step], '']);
 });
 
-it("an incident's drill begins under the same leader, and keeps the times between the faults", () => {
+it('a chaos drill generated from a real incident begins under the same leader, and keeps the times between the faults', () => {
   for (const { samples } of facts.nodes) for (const sample of samples.slice(10, 21)) sample.believedLeader = 2;
   end(2, 'killed');
   pause(3, 27, 4000);
@@ -47,12 +47,12 @@ it("an incident's drill begins under the same leader, and keeps the times betwee
   );
 });
 
-it("an incident's drill gives the simulator the sync and round-trip times from before the incident", () => {
+it('a chaos drill generated from a real incident gives the simulator the fsync and round-trip times from before the incident', () => {
   suffer([1, 2, 3], { fsyncP50Ms: 240 });
   expect(written().speed).toEqual({ syncMs: 1, roundTripMs: 1 });
 });
 
-it("an incident's drill drops large packets and writes large values with root, and otherwise isolates", () => {
+it('a chaos drill generated from an MTU incident drops large packets and writes large values if it has root, and otherwise isolates the node', () => {
   hear(2, nothing);
   node(1).events.push({ atUnixMs: at(25), kind: 'linkFlawed', text: '', flaw: 'largePackets', memberSlot: 2 });
   expect([...faults('system'), ...faults()]).toEqual([
@@ -65,18 +65,18 @@ it("an incident's drill drops large packets and writes large values with root, a
 it.each([
   ['dropped', /^cut clients node-2/],
   ['rejected', /^reset clients node-2/],
-] as const)("an incident's drill imitates client connections that were %s", (state, step) => {
+] as const)('a drill generated from an incident imitates client connections that were %s', (state, step) => {
   hear(2, () => ({ probe: probePathStates.indexOf(state) }));
   expect(faults().join()).toMatch(step);
 });
 
-it("an incident's drill imitates a power loss by isolation, because a killed process is noticed sooner", () => {
+it('a chaos drill generated from a real incident imitates a power loss by isolating the node, because a killed process is noticed sooner', () => {
   end(1, 'hostRestarted');
   expect(faults()).toEqual(['isolate node-1 for 10 s', 'kill node-1 for 1 s']);
   expect(caveats()).toContain('The host stays up');
 });
 
-it("an incident's drill lists the causes that it does not imitate, also in its file", () => {
+it('a chaos drill generated from a real incident lists the causes that it does not imitate, also in its file', () => {
   expect(written().text).toBeNull();
   node(3).events.push({ atUnixMs: at(25), kind: 'clockStepped', text: '', ms: 90_000 });
   expect(written()).toMatchObject({ text: null, notImitated: [{ cause: 'clockStepped' }] });
@@ -86,32 +86,32 @@ it("an incident's drill lists the causes that it does not imitate, also in its f
   expect(caveats()).toContain('for a different reason');
 });
 
-it("an incident's drill omits what happened only before or after the incident", () => {
+it('a chaos drill generated from a real incident omits what happened only before or after the incident', () => {
   facts.incidents = [{ clusterId: facts.clusterId, beganAtUnixMs: at(20), endedAtUnixMs: at(30) }];
   end(2, 'killed');
   pause(3, 39, 2000);
   expect(faults()).toEqual(['kill node-2 for 10 s']);
 });
 
-it("an incident's drill keeps the long pause of a CPU-starved node as a separate fault", () => {
+it('a chaos drill generated from a real incident keeps the long pause of a CPU-starved node as a separate fault', () => {
   suffer([2], { lateMs: 800, cpuWaitMs: 800 });
   pause(2, 28, 4000);
   expect(faults()).toEqual(['starved cpu node-2 for 10 s, cpu 20 %', 'pause node-2 for 4 s']);
 });
 
-it("an incident's drill keeps pauses within systemd's limit, and isolates the node for a long one", () => {
+it("a chaos drill generated from a real incident keeps process pauses within systemd's limit, and isolates the node for a longer one", () => {
   pause(2, 35, 17_000);
   pause(3, 50, 30_000);
   expect(faults('system')).toEqual(['pause node-2 for 15 s', 'isolate node-3 for 30 s']);
 });
 
-it("an incident's drill gives a paused node its next fault only after it has resumed", () => {
+it('a chaos drill generated from a real incident gives a paused node its next fault only after it has resumed', () => {
   pause(2, 19, 1000);
   pause(2, 23, 3500);
   expect(faults()).toEqual(['pause node-2 for 1 s', 'pause node-2 for 3 s']);
 });
 
-it("an incident's drill shortens an ongoing outage of hours, and says so", () => {
+it('a chaos drill generated from a real incident shortens an ongoing outage of hours, and says so', () => {
   for (const one of facts.nodes) one.readAtUnixMs = at(7220);
   facts.toUnixMs = at(7220);
   node(2).lastRun = { way: 'stopped', text: 'was stopped', agoMs: 7_200_000 };
@@ -119,14 +119,14 @@ it("an incident's drill shortens an ongoing outage of hours, and says so", () =>
   expect(caveats()).toMatch(/still be active[^]*1 h 59 min shorter/);
 });
 
-it("an incident's drill keeps only the 25 longest faults, and says so", () => {
+it('a chaos drill generated from a real incident keeps only the 25 longest faults, and says so', () => {
   Object.assign(facts, { fromUnixMs: at(0), toUnixMs: at(60) });
   for (const slot of [2, 3]) for (let second = 3; second < 58; second += 3) pause(slot, second, 1000 + 10 * second);
   expect([faults().length, faults().at(-1)]).toEqual([25, 'pause node-3 for 1.6 s']);
   expect(caveats()).toContain('only the 25 longest');
 });
 
-it("text from a host cannot inject steps or escape codes into an incident's drill", () => {
+it('text from a host cannot inject steps or escape codes into a chaos drill generated from a real incident', () => {
   end(2, 'killed', { text: 'ended\r  - kill: all\n    for: 9 s\u2028\u001b[2J' });
   expect(faults()).toEqual(['kill node-2 for 10 s']);
   expect(written().text).not.toContain('\u001b');

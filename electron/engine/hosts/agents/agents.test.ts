@@ -121,11 +121,11 @@ function fleet(script: (FakeAgent | Error)[], clock = () => 1_000_000) {
   return { agents, states, samples, events, waits, warnings, until };
 }
 
-describe('a session with an agent', () => {
+describe("the admin console's session with its monitoring agent on a host", () => {
   let open: AgentPool | null = null;
   afterEach(() => open?.close());
 
-  it("takes a sample in which one node's figures are invalid, as if that node had not answered", async () => {
+  it("accepts a status report in which one node's metrics are invalid, as if that node had not answered", async () => {
     const fake = new FakeAgent();
     const { agents, samples, until } = fleet([fake]);
     open = agents;
@@ -157,7 +157,7 @@ describe('a session with an agent', () => {
     expect(samples[0]?.sample.nodes).toMatchObject([{ service: { nodeId } }]);
   });
 
-  it("makes calls, and receives samples and events with times converted to the engine's clock", async () => {
+  it("makes calls, and receives status reports and events with times converted to the console's clock", async () => {
     const fake = new FakeAgent();
     const { agents, samples, events, until } = fleet([fake]);
     open = agents;
@@ -172,7 +172,7 @@ describe('a session with an agent', () => {
     expect([call, await answer]).toEqual(['listFaults', { faults: [], isComplete: true }]);
   });
 
-  it('backs off further each time an agent exits after its greeting, until one sends a sample', async () => {
+  it('backs off further each time the agent exits after its greeting, until it sends a status report', async () => {
     const fakes = [1, 2, 3, 4].map(() => new FakeAgent());
     for (const [at, fake] of fakes.entries()) {
       fake.say(hello);
@@ -185,7 +185,7 @@ describe('a session with an agent', () => {
     expect(waits.slice(0, 4)).toEqual([250, 500, 250, 500]);
   });
 
-  it('keeps its channel if a listener throws', async () => {
+  it('keeps its SSH channel open if an event listener throws', async () => {
     const fake = new FakeAgent();
     const { agents, samples, states, until } = fleet([fake]);
     open = agents;
@@ -201,7 +201,7 @@ describe('a session with an agent', () => {
     expect(states.map((state) => state.kind)).toEqual(['ready']);
   });
 
-  it('passes on a refusal with its host, command and next step', async () => {
+  it("passes on the agent's refusal of a call, with the host, the command and the suggested next step", async () => {
     const fake = new FakeAgent();
     const { agents, until, states } = fleet([fake]);
     open = agents;
@@ -221,7 +221,7 @@ describe('a session with an agent', () => {
     });
   });
 
-  it('reconnects after a loss; only a change in flight, not a read, has an unknown outcome', async () => {
+  it('reconnects after a lost connection, and reports an unknown outcome for a modifying call in flight, but not for a read', async () => {
     const [first, second] = [new FakeAgent(), new FakeAgent()];
     const { agents, states, waits, warnings, until } = fleet([first, second]);
     open = agents;
@@ -259,7 +259,7 @@ describe('a session with an agent', () => {
     expect(warnings).toHaveLength(1);
   });
 
-  it('does not retry a refused login by itself, but does at once when the host is attached again', async () => {
+  it('does not retry a refused SSH login by itself, but does at once when asked to connect to the host again', async () => {
     const fake = new FakeAgent();
     const refused = new SshError({ kind: 'authFailed', problem: 'no key fits', host: 'alpha', nextStep: 'Give one.' });
     const { agents, states, waits, warnings, until } = fleet([refused, fake]);
@@ -293,7 +293,7 @@ describe('a session with an agent', () => {
     await expect(agents.call(hostId, 'nodes', {})).rejects.toMatchObject({ kind: 'notConnected' });
   });
 
-  it('fails a call to an unattached host with notConnected, and releases the channel on close', async () => {
+  it('fails a call to a host that it was never told to connect to with notConnected, and releases the SSH channel on close', async () => {
     const fake = new FakeAgent();
     const { agents, states, until } = fleet([fake]);
     await expect(agents.call('h-99999999', 'nodes', {})).rejects.toMatchObject({ kind: 'notConnected' });
@@ -304,7 +304,7 @@ describe('a session with an agent', () => {
     expect(agents.stateOf(hostId)).toBeNull();
   });
 
-  it('advises applying the plan if the host cannot run the agent', async () => {
+  it("advises reapplying the cluster's installation plan if the host cannot run the agent", async () => {
     const fake = new FakeAgent();
     const { agents, states, until } = fleet([fake]);
     fake.channel.stderr.push('sh: .synod/runtime/node-24/node: not found');

@@ -3,7 +3,7 @@ import { Random } from '../../../../cluster-node/shared/basics/random.ts';
 import { ClockOffset } from './clock-offset.ts';
 
 describe("the estimate of a host's clock offset", () => {
-  it('uses the sample with the least delay, and has no error bound without a round trip', () => {
+  it('uses the report with the least network delay, and has no error bound without a round trip', () => {
     const offset = new ClockOffset();
     expect([offset.offsetMs, offset.doubtMs]).toEqual([null, null]);
     for (const delay of [40, 3, 90]) offset.observe(1000 + 500, 1000 + delay);

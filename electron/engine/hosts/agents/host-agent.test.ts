@@ -7,7 +7,7 @@ it.for([
   [['0.8.0', '0.9.0 incomplete'], '0.8.0'],
   [['0.7.0', '0.9.0 incomplete'], '0.9.0'],
   [['0.7.0'], undefined],
-] as const)('a host with clusters of the releases %j runs the agent of %s', ([clusters, release]) => {
+] as const)('a host with clusters of the releases %j runs the monitoring agent of %s', ([clusters, release]) => {
   const store = {
     getHost: (hostId: string) => ({ hostId, name: 'db1' }) as StoredHost,
     listMembersOnHost: () => clusters.map((clusterId) => ({ clusterId }) as StoredMember),

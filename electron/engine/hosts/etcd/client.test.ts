@@ -56,7 +56,7 @@ test('the etcd client sends 24 values of 1 MiB concurrently over one connection'
   expect(all.kvs.map((pair) => pair.value.length)).toEqual(Array<number>(24).fill(1 << 20));
 });
 
-test('a request that the node rejects fails with the kind refused', async () => {
+test('the etcd client fails a request that the node rejects with the error kind refused', async () => {
   const { port } = await serve(new SingleMachinePort());
   await expect(client(port).put('', 'x')).rejects.toMatchObject({ kind: 'refused', code: 3 });
 });
@@ -71,7 +71,7 @@ test('a put is unavailable without a leader, and has an unknown outcome if the l
   await expect(etcd.put('a', '1')).rejects.toMatchObject({ kind: 'timeout', outcomeIsUnknown: true });
 });
 
-test('a refused connection is notSent, and the next call connects again', async () => {
+test('the etcd client fails a call as notSent if the connection is refused, and connects again for the next call', async () => {
   const first = await serve(new SingleMachinePort());
   const etcd = client(first.port);
   await etcd.put('a', '1');

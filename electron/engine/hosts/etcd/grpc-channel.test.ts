@@ -26,7 +26,7 @@ it.skipIf(process.platform !== 'linux').for(['http', 'https'])(
   },
 );
 
-describe.skipIf(process.platform !== 'linux')('an endpoint with a tunnel', () => {
+describe.skipIf(process.platform !== 'linux')('a gRPC endpoint with an SSH tunnel as fallback', () => {
   /** Longer than any test may take. */
   const NEVER_MS = 3_600_000;
 
@@ -73,7 +73,7 @@ describe.skipIf(process.platform !== 'linux')('an endpoint with a tunnel', () =>
     expect(await open({ ...to, afterMs: 1 })).toEqual(['opened', 'tunnel']);
   });
 
-  it('uses the tunnel at once if the port refuses, unless the route is fixed', async () => {
+  it('uses the tunnel at once if the direct port refuses connections, unless the route is pinned', async () => {
     const to = { farPort: (await listening()).port, port: await closedPort(), afterMs: NEVER_MS };
     expect(await open(to)).toEqual(['opened', 'tunnel']);
     await expect(open({ ...to, only: 'direct' })).rejects.toThrow(/the connection was refused$/);

@@ -4,7 +4,7 @@ import { createReceiveWindowTuner, MAX_RECEIVE_WINDOW_BYTES } from './receive-wi
 it.each([
   { bytesPerMs: 100, window: 128 * 1024 },
   { bytesPerMs: 100_000, window: MAX_RECEIVE_WINDOW_BYTES },
-])('the receive window grows to $window bytes at $bytesPerMs bytes per ms', ({ bytesPerMs, window }) => {
+])('the HTTP/2 window grows to $window bytes at $bytesPerMs bytes/ms', ({ bytesPerMs, window }) => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const sizes: number[] = [];

@@ -47,7 +47,7 @@ it('the timeout of a stalled gRPC response says how many bytes had arrived', asy
   expect(await result).toMatchObject({ kind: 'timeout', isSilence: true, message });
 });
 
-it('a patient gRPC call waits longer for a node that answers pings, but still times out', async () => {
+it('a gRPC call with the isPatient option waits longer for a node that answers HTTP/2 pings, but still times out', async () => {
   const { result, pass } = await call({ isPatient: true });
   await pass(30);
   expect(await Promise.race([result, Promise.resolve('waits')])).toBe('waits');

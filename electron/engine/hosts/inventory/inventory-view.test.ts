@@ -33,7 +33,7 @@ async function view(text: string, request: Partial<InventoryRequest> = {}, fleet
 
 const withVariable = (line: string) => `db:\n  hosts:\n    db1:\n      ${line}\n`;
 
-it('an inventory import takes what the inventory omits from the SSH configuration', async () => {
+it('an Ansible inventory import takes what the inventory omits from the SSH configuration', async () => {
   const { hosts } = await view(
     'a ansible_host=short\nb ansible_host=short ansible_user=root ansible_port=22\nC.example\n',
   );
@@ -45,13 +45,13 @@ it('an inventory import takes what the inventory omits from the SSH configuratio
   expect(hosts[0]?.via).toBe('ops@gate:22');
 });
 
-it('an inventory import recognizes fleet hosts by their login, not by their address alone', async () => {
+it('an Ansible inventory import recognizes already registered hosts by their SSH login, not by their address alone', async () => {
   const text = 'a ansible_host=short\nb ansible_host=short ansible_port=2210\n';
   const fleet = [{ ...(await view(text)).hosts[0]?.login, name: 'known', hostId: 'h-00000000' }];
   expect((await view(text, {}, fleet)).hosts.map(({ inFleetAs }) => inFleetAs)).toEqual(['known', null]);
 });
 
-it('an inventory import gives each host a unique, valid name', async () => {
+it('an Ansible inventory import gives each host a unique, valid name', async () => {
   const long = 'x'.repeat(32);
   const { hosts } = await view(`db.1\ndb_1\ndb-1-2\n${long}.[a:b]\nсервер ansible_host=192.0.2.1\n`);
   expect(hosts.map(({ login }) => login.name)).toEqual([
@@ -64,7 +64,7 @@ it('an inventory import gives each host a unique, valid name', async () => {
   ]);
 });
 
-it('an inventory import resolves key paths from the working directory and the home directory', async () => {
+it('an Ansible inventory import resolves SSH key paths from the working directory and the home directory', async () => {
   const text = 'a ansible_private_key_file=keys/a\nb ansible_private_key_file=~/b\n';
   const keys = async (request = {}) => (await view(text, request)).hosts.flatMap(({ identityFiles }) => identityFiles);
   expect(await keys()).toEqual([join(home, 'site/keys/a'), join(home, 'b')]);
@@ -78,7 +78,7 @@ it.for([
   ['-J gate -o ProxyCommand="nc %h %p"', 'gate'],
   ['-o ProxyCommand=none', 'none'],
   ['-C -o ControlMaster=auto', null],
-])('an inventory import finds the jump host, if any, in %s', async ([words, via]) => {
+])('an Ansible inventory import finds the jump host, if any, in %s', async ([words, via]) => {
   const { hosts } = await view(withVariable(`ansible_ssh_common_args: '${words}'`));
   expect(hosts).toMatchObject([{ login: { via }, warnings: [] }]);
 });
@@ -104,7 +104,7 @@ it.for([
   ['ansible_ssh_common_args: -o ProxyCommand="ssh -W other:22 gate"', 'does not run'],
   ['ansible_ssh_extra_args: -F hunter2', 'another SSH configuration'],
   ['ansible_ssh_extra_args: hunter2', 'not a list of options'],
-] as const)('a host with an unusable variable is skipped without showing the value (%#)', async ([line, says]) => {
+] as const)('an Ansible import skips a host with an unusable variable, hiding the value (%#)', async ([line, says]) => {
   const seen = await view(`${withVariable(line)}    db2:\n`);
   expect(seen.hosts.map(({ alias }) => alias)).toEqual(['db2']);
   expect(seen.skipped).toMatchObject([
@@ -114,7 +114,7 @@ it.for([
   expect(JSON.stringify(seen)).not.toContain('hunter2');
 });
 
-it("the operator's user, key and jump host replace inventory variables that cannot be read", async () => {
+it('in an Ansible inventory import, the user, key and jump host that the operator gives replace variables that cannot be read', async () => {
   const text =
     'db[1:6]\n[all:vars]\nansible_user={{ a }}\nansible_private_key_file={{ b }}\nansible_ssh_common_args=-J {{ c }}\n';
   expect(describeSkippedHosts((await view(text)).skipped)).toMatchObject([
@@ -125,7 +125,7 @@ it("the operator's user, key and jump host replace inventory variables that cann
   expect(hosts[0]?.login).toMatchObject({ user: 'root', auth: { kind: 'key', path: '/key' }, via: 'gate' });
 });
 
-it('an inventory import warns of ignored passwords and SSH options, and returns no other variable', async () => {
+it('an Ansible inventory import warns of ignored passwords and SSH options, and returns no other variable', async () => {
   const words = '-o StrictHostKeyChecking=no -o ProxyCommand="ssh -i hunter2 -W %h:%p gate"';
   const seen = await view(
     `db1 ansible_ssh_pass=hunter2 ansible_become_pass=hunter2 token=hunter2 ansible_ssh_common_args='${words}'\n`,
@@ -144,7 +144,7 @@ it('an inventory import warns that an upper-case Ansible variable is ignored', a
   expect(host).toMatchObject({ user: 'ops', warnings: [expect.stringContaining('line 1: ANSIBLE_USER is ignored')] });
 });
 
-it('an inventory import takes labels from variables, and warns of unreadable ones without showing them', async () => {
+it('an Ansible inventory import takes host labels from variables, and warns of unreadable ones without showing them', async () => {
   const text = 'a rack=R1\nb rack=7 dc=west\nc rack="{{ hidden }}"\nd rack="hidden row"\n[all:vars]\ndc=east\n';
   const { hosts, warnings } = await view(text, { labelFrom: 'site=dc,room' });
   expect(hosts.map(({ login }) => login.labels)).toEqual([
@@ -162,11 +162,11 @@ it('an inventory import takes labels from variables, and warns of unreadable one
 it.each([
   'a rack=1.1\nb rack=1.10\nc rack=010\nd\n[all:vars]\nrack=1E3 # east\n',
   'all:\n  hosts: {a: {rack: 1.1}, b: {rack: 1.10}, c: {rack: 010}, d: {rack: 1E3}}\n',
-])('an inventory label that looks like a number is kept as it is written: %j', async (text) => {
+])('a host label from Ansible that looks like a number is kept as written: %j', async (text) => {
   expect((await view(text)).hosts.map(({ login }) => login.labels?.['rack'])).toEqual(['1.1', '1.10', '010', '1e3']);
 });
 
-it('an inventory import explains if an INI comment has become part of a value', async () => {
+it('an Ansible inventory import explains if an INI comment has become part of a value', async () => {
   const { skipped } = await view('a\n[all:vars]\nansible_user=ops # ours\n');
   expect(skipped[0]?.failure.message).toMatch(/line 3: ansible_user .* the comment as part of the value/);
 });
@@ -186,7 +186,7 @@ it.each([
   expect(host?.warnings?.join()).toMatch(says || /^$/);
 });
 
-it('an inventory import warns of a bastion host that is not used as the jump host', async () => {
+it('an Ansible inventory import warns of a bastion host that is not used as the jump host', async () => {
   const text = 'a\n[bastion]\nbastion ansible_host=192.0.2.7 ansible_user=gate\n';
   expect((await view(text)).warnings).toEqual([expect.stringContaining('specify gate@192.0.2.7:22 as the jump host')]);
   for (const via of ['gate@192.0.2.7:22', 'none']) expect((await view(text, { via })).warnings).toEqual([]);

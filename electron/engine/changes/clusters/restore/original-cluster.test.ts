@@ -35,10 +35,10 @@ async function inspectWithNewCaOf(clusterId: string) {
   return { refusal: refusals.map(adviceText).join(), risks: risks.map(({ kind }) => kind) };
 }
 
-it('a restore as a new cluster is refused while the original responds with a CA newer than the backup', async () => {
+it('restoring a backup as a new cluster is refused while the original cluster still responds, even with a CA newer than the backup', async () => {
   expect((await inspectWithNewCaOf(ORIGINAL)).refusal).toContain('orders is not lost');
 });
 
-it('a restore as a new cluster risks a loss while a server with an unknown CA is at the old endpoint', async () => {
+it("restoring a backup as a new cluster is flagged as risking data loss if a server with an unknown CA answers at the original's endpoint", async () => {
   expect(await inspectWithNewCaOf('c-00000002')).toEqual({ refusal: '', risks: ['deletion', 'loss'] });
 });

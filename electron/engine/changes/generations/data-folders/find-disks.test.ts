@@ -10,7 +10,7 @@ it.for([
   ['/srv', true, undefined],
   [null, false, undefined],
 ] as const)(
-  'the disk search, for a node without data whose data directory %s exists (%s), reports the problem %s',
+  "for a node without data whose data directory is %s (exists: %s), a disaster recovery's search for data reports the problem %s",
   async ([dataFolder, exists, trouble]) => {
     const { member, host } = nodes[0]!;
     const read = async (script: unknown) =>
@@ -24,7 +24,7 @@ it.for([
   },
 );
 
-it('the disk search finds data in a home directory that has moved since the console last checked', async () => {
+it("a disaster recovery finds a node's data in a home directory that has moved since the admin console last inspected the host", async () => {
   const { member, host } = nodes[0]!;
   let facts = { home: '/home/ops' };
   const withoutRuntime = { owner: { clusterId: member.clusterId, nodeId: member.nodeId } };
@@ -44,7 +44,7 @@ it('the disk search finds data in a home directory that has moved since the cons
   });
 });
 
-it('the disk search finds the copies that a recovery has staged on a host whose data disk is not mounted', async () => {
+it("a disaster recovery finds the log copies that an earlier attempt uploaded to a host, even if that host's data disk is not mounted", async () => {
   const { member, host } = nodes[0]!;
   const values = { ...survey, snapshot: null, chosen: [], accepted: [] };
   const staged = [

@@ -47,7 +47,7 @@ function hostWith(name: string, content: Buffer) {
 }
 
 describe.skipIf(process.platform !== 'linux')('listing a data directory without a Node runtime (needs Linux)', () => {
-  it('finds the fence of data that is set aside under another generation', () => {
+  it('finds the marker that disables old data, even in the directory to which a restore has moved that data', () => {
     const { list } = hostWith(`generation-3/${SUPERSEDED_MARKER_FILE}`, Buffer.from('c-aaaaaaaa.4\n'));
     expect(list()).toMatchObject({ supersededBy: undefined, fences: ['c-aaaaaaaa.4'] });
   });
@@ -58,7 +58,7 @@ describe.skipIf(process.platform !== 'linux')('listing a data directory without 
     ['superblock', 1, null],
     ['superblock.former', 4, owner],
     ['generation-1.part/superblock', 4, owner],
-  ] as const)('%s with %i intact copies gives the owner %o', ([name, copies, named]) => {
+  ] as const)('a file %s with %i intact copies identifies the owning node as %o', ([name, copies, named]) => {
     expect(hostWith(name, releasedSuperblock(copies)).list().withoutRuntime).toEqual({ owner: named });
   });
 

@@ -31,7 +31,7 @@ async function staged(withSnapshot: boolean, surveyed: Partial<typeof disk.surve
   return { uploads, path: dirname(uploads[0]?.remotePath ?? ''), names, index: uploads.at(-1)?.content ?? '' };
 }
 
-it("staging recovery inputs uploads the index last, and only the node's user can read the files", async () => {
+it("a disaster recovery that copies logs to a host uploads their index file last, and only the node's Unix user can read the files", async () => {
   const { uploads, names } = await staged(true);
   expect(names).toEqual(['snapshot', 'entries-0', 'sources.json']);
   for (const { content, ...file } of uploads)
@@ -42,7 +42,7 @@ it("staging recovery inputs uploads the index last, and only the node's user can
     });
 });
 
-it("a later recovery attempt reuses an interrupted one's staging directory, unless the values differ", async () => {
+it('a retried disaster recovery reuses the upload directory of the interrupted attempt, unless the log entries to upload differ', async () => {
   const { path } = await staged(true);
   expect(dirname(path)).toBe('/var/lib/synod/n-00000002/recovery-inputs');
   expect((await staged(true, { nowUnixMs: survey.nowUnixMs + 60_000 })).path).toBe(path);
@@ -54,14 +54,14 @@ it("a later recovery attempt reuses an interrupted one's staging directory, unle
   expect(others.map((other) => other.path)).not.toContain(path);
 });
 
-it('a staged copy reports only the values it has, with their ballots, and never counts as a whole disk', async () => {
+it("a log copy uploaded for a disaster recovery reports only the entries it has, with their ballots, and never counts as a node's whole disk", async () => {
   const values = { chosen: [{ from: 99, upTo: 100 }], accepted: [{ from: 101, upTo: 101, ballot: 1025 }] };
   expect(copiesIn([await staged(false)], on)).toMatchObject([
     { memberSlot: 2, survey: { ...values, snapshot: null, isWhole: false }, source: { node: 'node-2' } },
   ]);
 });
 
-it.for(['snapshot', 'entries-0'])('a staged copy that lacks its file %s is not a recovery source', async (lost) => {
+it.for(['snapshot', 'entries-0'])('a disaster recovery ignores an uploaded log copy without file %s', async (lost) => {
   const folder = await staged(true);
   expect(copiesIn([folder], on)).toMatchObject([{ survey: { snapshot } }]);
   expect(copiesIn([{ ...folder, names: folder.names.filter((name) => name !== lost) }], on)).toEqual([]);

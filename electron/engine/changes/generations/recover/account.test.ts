@@ -5,8 +5,8 @@ import { factsOf, said, survey } from './facts-under-test.ts';
 import { recoveryPreviewOf } from './recovery.ts';
 import { formatZonedTime } from '../../../../shared/times.ts';
 
-describe('the data loss report of a recovery', () => {
-  it('lists the chosen slots, the accepted slots, and the time after which nothing is known', () => {
+describe('the data loss report of a disaster recovery', () => {
+  it('lists the chosen slots, the merely accepted slots, and the time after which writes may be lost', () => {
     const facts = factsOf([{}, null, null]);
     expect(said(facts)).toEqual([
       'Certainly chosen: Everything up to slot 100. It is kept.',
@@ -22,7 +22,7 @@ describe('the data loss report of a recovery', () => {
     expect(said(facts)?.[2]).toMatch(/^Possibly lost: .* may still be on db2 and db3/);
   });
 
-  it('dates the loss earlier if the log ends at a lost value', () => {
+  it('gives an earlier time for the start of the loss if the recovered log ends at a slot whose value is lost', () => {
     const chosen = [{ from: 1, upTo: 50 }];
     expect(recoveryPreviewOf(factsOf([{ chosen }, null, null])).account).toMatchObject({
       chosenUpTo: 50,
@@ -32,12 +32,12 @@ describe('the data loss report of a recovery', () => {
     });
   });
 
-  it('does not date the loss by a value that was only accepted', () => {
+  it('does not derive the time at which the loss starts from a value that was only accepted', () => {
     const caughtUp = [{ atUnixMs: NOW - 1000, decidedUpTo: 102 }, ...survey.caughtUp];
     expect(recoveryPreviewOf(factsOf([{ caughtUp }, null, null])).account?.knownUntilUnixMs).toBe(NOW - 60_000);
   });
 
-  it('does not date the loss later than the start of a generation that is lost', () => {
+  it('says that the loss starts no later than the previous recovery, if all data written since then is lost', () => {
     const facts = factsOf([{}, null, null]);
     const seed = { slot: 100, sha256: '', bytes: 1, revisionBump: 0, isPlanted: true };
     const beginning = { kind: 'recover', generation: 2, revision: 1, membersBefore: 3, hasServed: true, seed } as const;
@@ -49,14 +49,14 @@ describe('the data loss report of a recovery', () => {
     expect(recoveryPreviewOf({ ...facts, cluster }).account?.knownUntilUnixMs).toBe(NOW - 90_000);
   });
 
-  it('does not date the loss by the nodes of an earlier attempt, which never had the latest writes', () => {
+  it('does not derive the time at which the loss starts from the nodes of an earlier recovery attempt, which never had the latest writes', () => {
     const facts = factsOf([{}, null, null]);
     const beginnings = [2, 3].map((generation) => ({ generation, hasServed: false, beganAtUnixMs: NOW }));
     const cluster = { ...facts.cluster, generation: { number: 3 }, beginnings } as typeof facts.cluster;
     expect(dataLossReportOf({ ...facts, cluster, generation: 2, served: 'no' }).knownUntilUnixMs).toBeNull();
   });
 
-  it('says so if it cannot date the loss', () => {
+  it('says so if it cannot tell from what time writes are lost', () => {
     const facts = factsOf([{ caughtUp: [] }, null, null]);
     expect(recoveryPreviewOf(facts).account?.knownUntilUnixMs).toBeNull();
     expect(said(facts)?.at(-1)).toContain('may be of any age');

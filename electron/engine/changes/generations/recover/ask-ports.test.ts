@@ -13,7 +13,7 @@ import { probeClientPorts } from './ask-ports.ts';
 const YEAR_MS = 366 * 86_400_000;
 const address = '127.0.0.1';
 
-test('the client port probe does not report a node with an expired certificate or another CA as down', async () => {
+test('the check of client ports before a disaster recovery does not take a node with an expired certificate or another CA to be down', async () => {
   const [nowUnixMs, thenUnixMs] = [Date.now(), Date.now() - 6 * YEAR_MS];
   const authority = await createCertificateAuthority('c-aaaaaaaa', thenUnixMs);
   const start = async (name: string, signer: KeyPair, atUnixMs: number) => {

@@ -17,7 +17,7 @@ const consentOf = ({ generation, away, continues, ...kept }: Facts) =>
 const recoveryChangedSince = (given: Facts, now: Facts) => dataChangeSinceConsent(consentOf(given), consentOf(now));
 const said = (change: Partial<Facts>) => recoveryChangedSince(accepted, { ...accepted, ...change });
 
-it("a recovery's consent does not cover a restore or another change, nor the reverse", () => {
+it("an operator's approval of a disaster recovery is not valid for a backup restore or another operation, nor the reverse", () => {
   const recovery = consentOf(accepted);
   const restore = { ...recovery, data: { source: 'a', away: ['db3'], continues: false } };
   for (const other of [restore, { ...recovery, data: undefined }])
@@ -25,7 +25,7 @@ it("a recovery's consent does not cover a restore or another change, nor the rev
       expect(change).toBe('the confirmation is for another kind of change');
 });
 
-it("a recovery's consent holds while the loss is no greater", () => {
+it("an operator's approval of a disaster recovery stays valid while the data loss is no greater than was previewed", () => {
   expect([said({}), said({ keptUpTo: 83, lostSlots: 0 })]).toEqual([null, null]);
 });
 
@@ -39,11 +39,11 @@ it.each([
   [{ isComplete: false }, 'no longer form a quorum'],
   [{ unused: [2] }, 'logs that are known to differ has changed'],
   [{ continues: true }, 'another recovery has started'],
-])("a recovery's consent is outdated by %j", (change, words) => {
+])('the approval of a disaster recovery lapses if its facts change to %j', (change, words) => {
   expect(said(change)).toContain(words);
 });
 
-it("a recovery's consent covers finishing an interrupted recovery, unless that would drop more", () => {
+it("an operator's approval of a disaster recovery also covers finishing an interrupted one, unless that would drop more writes", () => {
   const continued = { ...accepted, continues: true };
   expect(recoveryChangedSince(continued, { ...continued, generation: 3 })).toBeNull();
   expect(recoveryChangedSince(continued, { ...continued, droppedSlots: 3 })).toContain('cannot be kept');

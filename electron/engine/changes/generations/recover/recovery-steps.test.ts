@@ -8,7 +8,7 @@ import {
 } from '../../../state/certificates/certificates.ts';
 import { describeAccessAfterRecovery } from './recovery-steps.ts';
 
-it('the outcome of a recovery names the nodes that clients cannot verify with their old CA file', async () => {
+it('the result of a disaster recovery names the nodes that clients cannot verify with their old CA file', async () => {
   const [old, next] = [
     await createCertificateAuthority('c-00000001', NOW),
     await createCertificateAuthority('c-00000001', NOW),

@@ -21,19 +21,19 @@ import { recoverySeedOf } from './recovery-steps.ts';
 
 const lossesIn = (facts: RecoveryFacts) => recoveryPreviewOf(facts).risks?.filter(({ kind }) => kind === 'loss');
 
-describe('the preview of a recovery', () => {
-  it('warns of a second cluster only if the hosts that do not answer are a quorum', () => {
+describe('the preview of a disaster recovery', () => {
+  it('warns of a split brain only if the unreachable hosts could form a quorum of their own', () => {
     const warnings = (facts: RecoveryFacts) => recoveryPreviewOf(facts).warnings.join(' ');
     expect(warnings(factsOf([{}, null, null]))).toMatch(/can form a quorum.*also stops automatically/);
     expect(warnings(factsOf([{}, {}, null]))).toMatch(/can serve serializable reads/);
   });
 
-  it('says that leases end, unless no write is lost', () => {
+  it("says that clients' leases will end, unless no write is lost", () => {
     expect(recoveryPreviewOf(factsOf([{}, null, null])).runs.join()).toContain('Existing leases cannot be renewed');
     expect(recoveryPreviewOf(factsOf([{}, {}, null])).runs.join()).toContain('Lease TTLs restart');
   });
 
-  it('reads the disk of a node that is left out', () => {
+  it('also reads the disk of a node that will not be part of the recovered cluster', () => {
     const { nodes, account } = recoveryPreviewOf({
       ...factsOf([{}, { chosenUpTo: 200, chosen: [{ from: 1, upTo: 200 }] }, null]),
       without: [nodeIdOf(2)],
@@ -41,7 +41,7 @@ describe('the preview of a recovery', () => {
     expect([nodes.map(({ survives }) => survives), account?.chosenUpTo]).toEqual([[true, false, false], 200]);
   });
 
-  it('is refused if a node serves clients, another console changed the cluster, or no node survives', () => {
+  it('is refused if a node still serves clients, another admin console has changed the cluster, or no node survives', () => {
     const facts = factsOf([{}, null, null]);
     const refusal = (more: Partial<RecoveryFacts>) => recoveryPreviewOf({ ...facts, ...more }).refusals.join();
     expect(refusal({})).toBe('');
@@ -65,7 +65,7 @@ describe('the preview of a recovery', () => {
     expect([refusals, warnings.at(-1)]).toEqual([[], expect.stringContaining('Renew them afterwards')]);
   });
 
-  it('reports a total loss if a generation has served and only its initial snapshot is left', () => {
+  it('reports a total data loss if a restored cluster has served clients and only the snapshot that it started from is left', () => {
     const generation = { number: 2, startedAtUnixMs: 5, nextMemberSlot: 4 };
     const seed = { slot: 100, sha256: '', bytes: 1, revisionBump: 0, isPlanted: false };
     const start = { generation: 2, kind: 'restore', beganAtUnixMs: 0, seed, revision: 1, membersBefore: 3 } as const;
@@ -77,7 +77,7 @@ describe('the preview of a recovery', () => {
     expect([losesAll(false), losesAll(true), losesAll(true, {})]).toEqual([false, true, false]);
   });
 
-  it('names the node and the slots of writes behind a damaged record, and lists the loss as a risk', () => {
+  it('names the node and the slots of writes that follow a damaged log record, and lists their loss as a risk', () => {
     const chosen = [
       { from: 1, upTo: 50 },
       { from: 52, upTo: 100 },
@@ -95,7 +95,7 @@ describe('the preview of a recovery', () => {
     expect(lossesIn(factsOf([{ chosen }, {}, null]))).toEqual([]);
   });
 
-  it('names the loss if another console has fenced the disks for a later generation', () => {
+  it("reports the data loss if another admin console has already disabled the disks' data for a later restore or recovery", () => {
     const facts = factsOf([{}, {}, null]);
     const fencedFor = (supersededBy: string) =>
       recoveryPreviewOf({ ...facts, nodes: facts.nodes.map((node) => ({ ...node, supersededBy })) });
@@ -113,7 +113,7 @@ describe('the preview of a recovery', () => {
   });
 });
 
-describe('the preview of a recovery, for each state of the cluster and its nodes,', () => {
+describe('the preview of a disaster recovery, for each state of the cluster and its nodes,', () => {
   const [alone, two, all] = [factsOf([{}, null, null]), factsOf([{}, {}, null]), factsOf([{}, {}, {}])];
   const withCluster = (more: Partial<StoredCluster>) => ({ ...alone, cluster: { ...alone.cluster, ...more } });
   const withFirst = (
@@ -178,7 +178,7 @@ describe('the preview of a recovery, for each state of the cluster and its nodes
       withFirst(two, { disks: [] }, { moving: { from: null, to: '/srv', isCopied: false } }),
     ],
     ['chosen up to slot 100, accepted up to 102', withFirst(two, {}, { isLeaving: true })],
-  ])('leaves out a node that is unfit or is not a member: %s', (found, facts) => {
+  ])('does not count an unusable node or a non-member as a survivor: %s', (found, facts) => {
     expect(recoveryPreviewOf(facts).nodes).toMatchObject([
       { survives: false, found },
       { survives: true, disk: 'read' },
@@ -210,7 +210,7 @@ describe('the preview of a recovery, for each state of the cluster and its nodes
     expect(preview).toMatchObject({ title: 'Recover orders', refusals: [], account: { generation: 1 } });
   });
 
-  it('merely finishes an interrupted recovery if it has committed a write and its nodes serve', () => {
+  it('only finishes an interrupted recovery, instead of starting anew, if that one has committed a write and its nodes serve clients', () => {
     const cluster = { ...all.cluster, ...interrupted(true) };
     const [serving, down] = [seenAs({}), all].map(({ status }) =>
       recoveryPreviewOf(decided({ ...all, cluster, status })),
@@ -225,7 +225,7 @@ describe('the preview of a recovery, for each state of the cluster and its nodes
   });
 });
 
-describe('in a recovery from logs that differ,', () => {
+describe('in a disaster recovery from two nodes whose Paxos logs have diverged,', () => {
   it('the preview names the unused disk, and does not say that nothing is lost', () => {
     const facts = factsOf([{ differsAt: 40 }, {}, null]);
     const { nodes, warnings, account, consent } = recoveryPreviewOf(facts);
@@ -237,7 +237,7 @@ describe('in a recovery from logs that differ,', () => {
     expect(consent?.data?.kept?.unused).toEqual([1]);
   });
 
-  it('the recovery is refused until a side is left out, as the refusal advises', () => {
+  it('the recovery is refused until the operator excludes one of the nodes, as the refusal advises', () => {
     const facts = factsOf([{ differsFrom: [2] }, { differsFrom: [1] }, null]);
     expect(recoveryPreviewOf(facts).refusals).toEqual([
       expect.stringMatching(/^The logs of node-1 and node-2 .*--without/),
@@ -247,7 +247,7 @@ describe('in a recovery from logs that differ,', () => {
   });
 });
 
-describe('the plan of a recovery', () => {
+describe('a disaster recovery', () => {
   const alone = factsOf([{}, null, null]);
   const planOf = (facts: RecoveryFacts, survivors = [nodeIdOf(1)]) =>
     recoveryChange.plan({ clusterId: facts.cluster.clusterId, without: [], survivors }, facts);
@@ -265,7 +265,7 @@ describe('the plan of a recovery', () => {
   const riskyIn = (facts: RecoveryFacts) =>
     planOf(facts).steps.flatMap(({ checkConsent, title }) => (checkConsent ? title : []));
 
-  it("needs the cluster's name as confirmation, locks the survivors, and ends any unfinished change", () => {
+  it("needs the cluster's name as confirmation, locks the surviving hosts, and supersedes any unfinished admin operation", () => {
     expect(planOf(alone)).toMatchObject({
       refusals: [],
       risks: [deletion],
@@ -275,37 +275,37 @@ describe('the plan of a recovery', () => {
     });
   });
 
-  it('gives up all data only if that loss is accepted', () => {
+  it('gives up all data only if the operator accepts that loss', () => {
     const empty = factsOf([{ chosen: [] }, null, null]);
     expect([obstacleOf(empty), obstacleOf(empty, { acceptLoss: true })]).toEqual(['lossNotAccepted', null]);
   });
 
-  it('drops writes that it has read only if that loss is accepted', () => {
+  it('drops writes that it has found on a disk only if the operator accepts that loss', () => {
     const gap = factsOf([{ chosen: [{ from: 1, upTo: 99 }] }, null, null]);
     expect([obstacleOf(gap), obstacleOf(gap, { acceptLoss: true })]).toEqual(['lossNotAccepted', null]);
   });
 
-  it('is refused as stale if the survivors differ from those of the preview', () => {
+  it('is refused if the surviving nodes differ from those that its preview showed', () => {
     const others = [[2], [1, 2]].map((slots) => obstacleOf(alone, { survivors: slots.map(nodeIdOf) }));
     expect([...others, obstacleOf(factsOf([{}, {}, null]))]).toEqual(['stale', 'stale', 'stale']);
     expect(obstacleOf(factsOf([{}, {}, null]), { survivors: [1, 3].map(nodeIdOf) })).toBe('stale');
   });
 
-  it('stops if the loss is greater than in the preview, even with any loss accepted', () => {
+  it('stops if the data loss is greater than its preview showed, even if the operator has accepted any loss', () => {
     const agreed = { consent: recoveryPreviewOf(alone).consent, acceptLoss: true };
     const less = factsOf([{ chosen: [{ from: 1, upTo: 50 }] }, null, null]);
     expect([obstacleOf(alone, agreed), obstacleOf(less, agreed)]).toEqual([null, 'consentOutdated']);
     expect(obstacleOf(factsOf([{ chosen: [] }, null, null]), { consent: agreed.consent })).toBe('consentOutdated');
   });
 
-  it('stops if a lost host answers again, even if its node is left out', () => {
+  it('stops if a lost host answers again, even if the operator has excluded its node', () => {
     const back = { ...factsOf([{}, {}, null]), without: [nodeIdOf(2)] };
     expect(callFailure(planOf(back), recoveryPreviewOf(alone).consent)?.message).toContain(
       'host-2 is responding again',
     );
   });
 
-  it("requires the cluster's name and the lock on the survivors before the disks are read", () => {
+  it("requires the cluster's name as confirmation and a lock on the surviving hosts before it reads the disks", () => {
     const deps = { store: { cluster: () => alone.cluster } } as unknown as ClusterStepContext['deps'];
     const survivors = [nodeIdOf(1)];
     expect(recoveryChange.planLater?.outline(deps, { clusterId: 'c-00000001', without: [], survivors })).toMatchObject({
@@ -315,7 +315,7 @@ describe('the plan of a recovery', () => {
     });
   });
 
-  it('checks the consent before stopping nodes, storing the generation, installing and the first write', () => {
+  it("rechecks the operator's approval before it stops nodes, stores the new cluster generation, installs it and makes the first write", () => {
     expect(riskyIn(alone)).toEqual([
       'Record the attempt, stop the nodes and fence their data',
       'Store and record the next generation',
@@ -324,7 +324,7 @@ describe('the plan of a recovery', () => {
     ]);
   });
 
-  it('fails its consent check once the cluster has a quorum again', async () => {
+  it("treats the operator's approval as outdated once the cluster has a quorum again", async () => {
     const facts = factsOf([{}, {}, {}]);
     const { checkConsent } = planOf(facts).steps.find((step) => step.checkConsent)!;
     const check = (status: RecoveryFacts['status']) => {
@@ -339,7 +339,7 @@ describe('the plan of a recovery', () => {
     });
   });
 
-  it('asks the lost hosts again when it checks the consent', async () => {
+  it("tries to reach the lost hosts again when it rechecks the operator's approval", async () => {
     const { cluster, status } = alone;
     const asked: string[] = [];
     const read = async (_script: unknown, _input: unknown, { login }: { login: { hostId: string } }) =>
@@ -363,7 +363,7 @@ describe('the plan of a recovery', () => {
     ]);
   });
 
-  it("continues after failing to save a node's in-memory state only if that loss is accepted", async () => {
+  it("continues after failing to save a node's in-memory state only if the operator accepts that loss", async () => {
     const downloadsDir = mkdtempSync(join(tmpdir(), 'synod-memory-'));
     onTestFinished(() => rmSync(downloadsDir, { recursive: true }));
     const step: ClusterStepContext['run']['step'] = (_, action) => action({ progress: () => undefined });

@@ -3,7 +3,7 @@ import { clusterStatusOf } from '../../../monitoring/status/cluster-status.ts';
 import { observedExample } from '../../../monitoring/status/observed-under-test.ts';
 import { isMemoryKnown } from './remains.ts';
 
-it('a recovery waits for a running node that has missed a sample, but not for a stopped node', () => {
+it('a disaster recovery treats the in-memory state of a running node without a status report as unknown, but not that of a stopped node', () => {
   const change = {
     2: { sample: false, answeredPid: 102 },
     3: { sample: false, service: { state: 'stopped' } },

@@ -34,7 +34,7 @@ it.for<[string, Situation, string[]]>([
     { order: { abandon: 'abandoned' }, disks: { 1: 'away', 2: 'away' } },
     [],
   ],
-])('a recovery advises the expected alternative, if any, after the interruption of %s', ([, situation, remedies]) => {
+])('a disaster recovery suggests the right alternative, if any, after interrupting %s', ([, situation, remedies]) => {
   const { order, disks, serving = [], without = [] } = situation;
   const status = { ...clusterStatusOf(observedExample({ voters: 3 })), members: [] };
   const facts = { cluster: interruptedAttempt(order), nodes: surveyedNodes(disks), status, serving, without };
@@ -46,13 +46,13 @@ it.for<[Record<number, DiskExample>, number]>([
   [{ 2: 'away' }, 0],
   [{ 1: 'away', 2: 'away', 3: {} }, 1],
   [{ 1: 'wiped', 2: 'away', 3: {} }, 1],
-])('replacing an attempt risks a loss only if none of its founders can be read: %j', ([disks, count]) => {
+])('redoing a disaster recovery risks data loss only if no node of the first try is readable: %j', ([disks, count]) => {
   expect(unseenCommitRisks({ cluster: interruptedAttempt(), nodes: surveyedNodes(disks), served: 'no' })).toHaveLength(
     count,
   );
 });
 
-it('a recovery attempt does not count as committed merely because an attempt that it replaced has', () => {
+it('a disaster recovery attempt does not count as having committed a write merely because an earlier attempt that it replaced did', () => {
   const first = interruptedAttempt();
   const generation = { number: 3, startedAtUnixMs: 2, nextMemberSlot: 6 };
   const beginnings = first.beginnings?.flatMap((start) => [start, { ...start, generation: 3 }]);

@@ -20,7 +20,7 @@ it.for<[string, number, StoredAccess | null, StoredAccess, object]>([
   ['turns authentication on for a stranger', 1, off, on, { certificate: 'operator' }],
   ['turns authentication on for a user', 0, off, on, { certificate: 'app' }],
   ['refuses a client that is refused already', 0, on, on, { certificate: 'operator' }],
-])('a restore of data that %s has %i lockouts', ([, count, now, after, who]) => {
+])('restoring a backup that %s gives %i client lockout warnings', ([, count, now, after, who]) => {
   const recent = { clients: [recentClient(who)], isComplete: true, isServing: true };
   expect(restoredAccessLockouts({ now, after }, recent)).toHaveLength(count);
 });
@@ -32,7 +32,7 @@ it.for<[string, string, number]>([
   ['KV/Put', 'other/', 1],
   ['KV/Range', 'app/', 1],
 ])(
-  'a restore that turns authentication on, with a client that calls %s under “%s”, has %i lockouts',
+  'a restore that turns authentication on, with a client that calls %s under “%s”, gives %i warnings of locked-out clients',
   ([method, prefix, count]) => {
     const clients = [recentClient({ certificate: 'app' }, { uses: [{ method, prefix }] })];
     expect(
@@ -47,6 +47,6 @@ it.for<[string, number, StoredAccess | null, StoredAccess, boolean]>([
   ['keeps all access', 0, on, on, true],
   ['changes a password of a cluster without a quorum', 0, on, oldPassword, false],
   ['follows the loss of all nodes', 0, null, on, false],
-])('while some clients are unknown, a restore that %s has %i lockouts', ([, count, now, after, isServing]) => {
+])('with unknown clients, a restore that %s gives %i lockout warnings', ([, count, now, after, isServing]) => {
   expect(restoredAccessLockouts({ now, after }, { clients: [], isComplete: false, isServing })).toHaveLength(count);
 });

@@ -3,7 +3,7 @@ import { consentToDataLoss } from '../../../../contract/changes/consent.ts';
 import { dataChangeSinceConsent } from '../../runner/data-consent.ts';
 import { describeNodesKeepingOldData } from './consent.ts';
 
-describe('the consent to a restore', () => {
+describe("an operator's approval of a backup restore", () => {
   const accepted = { generation: 1, source: 'a', nodeIds: ['n-1', 'n-2'], away: ['db3'], continues: false };
   const consentOf = ({ generation, nodeIds, ...data }: typeof accepted) =>
     consentToDataLoss({ clusterId: 'c', generation, members: nodeIds, data });
@@ -12,13 +12,13 @@ describe('the consent to a restore', () => {
   const restoreChangedSince = (was: typeof accepted, now: typeof accepted) =>
     dataChangeSinceConsent(consentOf(was), consentOf(now));
 
-  it('holds while nothing changes, and when a host comes back', () => {
+  it('stays valid while nothing changes, and when an unreachable host comes back', () => {
     expect([restoreChangedSince(accepted, accepted), restoreChangedSince(accepted, { ...accepted, away: [] })]).toEqual(
       [null, null],
     );
   });
 
-  it('covers only the agreed nodes keeping their old data, and never a quorum of them', () => {
+  it('lets only the unreachable nodes that the preview showed keep their old data, and never a quorum of them', () => {
     const now = { away: ['db3'], stopped: [1, 2], voters: [1, 2, 3], quorumSize: 2 };
     expect(describeNodesKeepingOldData(given, now)).toBeNull();
     expect(describeNodesKeepingOldData(given, { ...now, away: ['db2'], stopped: [1, 3] })).toBe('db2 does not respond');
@@ -33,7 +33,7 @@ describe('the consent to a restore', () => {
     [{ nodeIds: ['n-1', 'n-4'] }, 'members'],
     [{ away: ['db2'] }, 'db2 does not respond'],
     [{ continues: true }, 'interrupted restore'],
-  ])('is outdated by %j', (change, said) => {
+  ])('lapses if the previewed facts change to %j', (change, said) => {
     expect(restoreChangedSince(accepted, { ...accepted, ...change })).toContain(said);
   });
 });

@@ -24,7 +24,7 @@ function planOf(
   );
 }
 
-it("deleting set-aside data needs the cluster's name as confirmation, and the lock on a majority of hosts", () => {
+it("deleting the old data that a restore has kept needs the cluster's name as confirmation, and locks a majority of the hosts", () => {
   expect(planOf([copy])).toMatchObject({
     risks: [{ kind: 'deletion', subject: 'orders' }],
     lock: 'majority',
@@ -32,16 +32,16 @@ it("deleting set-aside data needs the cluster's name as confirmation, and the lo
   });
 });
 
-it('deleting set-aside data is refused if there is a generation that the preview did not show', () => {
+it('deleting the old data that restores have kept is refused if there is a copy that the preview did not show', () => {
   const obstacles = [undefined, [1, 2], [1]].map((shown) => callFailure(planOf([copy], shown))?.kind);
   expect(obstacles).toEqual([undefined, undefined, 'consentOutdated']);
 });
 
-it('deleting set-aside data leaves the data of former members alone', () => {
+it('deleting the old data that a restore has kept leaves the data of former members alone', () => {
   expect(planOf([{ ...copy, isFormer: true }]).steps).toEqual([]);
 });
 
-it('deleting set-aside data acts only on members that have a copy, and reports what is left', async () => {
+it('deleting the old data that a restore has kept acts only on members that have a copy, and reports what is left', async () => {
   const work = {} as ClusterStepContext;
   const plan = planOf([copy, { ...copy, node: 'node-2', isFormer: true }], undefined, ['db3']);
   vi.mocked(deleteMemberOldGenerations).mockResolvedValue();
@@ -51,6 +51,6 @@ it('deleting set-aside data acts only on members that have a copy, and reports w
   expect(await planOf([]).outcome(work)).toBe('No member of orders has data set aside.');
 });
 
-it('deleting set-aside data advises listing it again if the preview did not show a generation', () => {
+it('deleting the old data that restores have kept advises listing the copies again if the preview did not show one of them', () => {
   expect(callFailure(planOf([copy], [1]))?.remedies).toEqual([{ kind: 'showSetAside', cluster: 'orders' }]);
 });

@@ -58,7 +58,7 @@ it('a restore proceeds if a minority of hosts is unreachable, but not a majority
   expect(preview({ members: members.slice(1), away: ['db3'] }).refusals).toHaveLength(1);
 });
 
-it("a restore is refused while a node's data is half moved, because it would set aside the wrong directory", () => {
+it("a backup restore is refused while a node's data is half moved to another directory, because it would keep the wrong one as the old data", () => {
   const moving = { from: null, to: '/srv', isCopied: false };
   expect(preview({ members: [{ nodeId: 'n-1', name: 'node-1', moving }] }).remedies).toMatchObject([
     { kind: 'moveNode', folder: '/srv' },
@@ -91,12 +91,12 @@ it.for([
   expect(preview({ auth: { now, after } }).warnings.join()).toMatch(warning);
 });
 
-it('a restore is refused if another console has changed the cluster, or the cluster is partly destroyed', () => {
+it('a backup restore is refused if another admin console has changed the cluster, or the cluster is partly destroyed', () => {
   expect(preview({ behind: 'Adopt it again.' }).refusals).toEqual(['Adopt it again.']);
   expect(preview({ cluster: { ...cluster, lifecycle: 'destroying' } }).remedies).toEqual([{ kind: 'restoreBackup' }]);
 });
 
-describe('the plan of a restore', () => {
+describe('restoring a backup into an existing cluster', () => {
   const planOf = (change: Partial<RestoreFacts>) => restoreChange.plan(order, { ...facts, ...change });
   const generation = { number: 2, startedAtUnixMs: 1, nextMemberSlot: 4 };
   const interrupted = {
@@ -107,7 +107,7 @@ describe('the plan of a restore', () => {
     order: { command: source.command(1e9), generation },
   } as StoredCluster;
 
-  it("needs the cluster's name as confirmation, locks a majority, and ends any unfinished change", () => {
+  it("needs the cluster's name as confirmation, locks a majority of the hosts, and supersedes any unfinished admin operation", () => {
     expect(planOf({})).toMatchObject({
       refusals: [],
       risks: [{ kind: 'deletion', subject: 'orders' }],
@@ -117,13 +117,13 @@ describe('the plan of a restore', () => {
     });
   });
 
-  it('uploads before it stops the nodes, and names the step at which they start', () => {
+  it('uploads the snapshot before it stops the nodes, and names the step at which they start again', () => {
     const { runs } = preview({ away: ['db3'] });
     expect(runs.map((line) => line.split(' ', 2).join(' '))).toEqual(['Send the', 'Stop 2', 'Set the', 'Start 2']);
     expect(runs[1]).toContain(`until step ${runs.length}`);
   });
 
-  it('is refused if the facts differ from the preview, or the generation changed while the source was read', () => {
+  it('is refused if the reachable hosts differ from the preview, or another restore happened while the backup was read', () => {
     const { consent } = preview({});
     const failures = [
       callFailure(planOf({}), consent),
@@ -133,7 +133,7 @@ describe('the plan of a restore', () => {
     expect(failures.map((failure) => failure?.kind)).toEqual([undefined, 'consentOutdated', 'consentOutdated']);
   });
 
-  it('ties the consent to one backup or generation, and to the current members', () => {
+  it("ties the operator's approval to one backup or earlier copy of the data, and to the current members", () => {
     const undo: ResolvedRestoreSource = {
       ...source,
       command: (revisionBump) => ({ kind: 'undoRestore', generation: 4, revisionBump }),
@@ -142,7 +142,7 @@ describe('the plan of a restore', () => {
     expect(preview({ source: undo }).consent).toMatchObject({ data: { source: '4' } });
   });
 
-  it('checks before the stop that no quorum would keep the old data', async () => {
+  it('checks before it stops the nodes that no quorum would keep the old data', async () => {
     const check = async (effect: string, stopped: number[]) => {
       const deps = {
         nodes: { status: () => ({ voters: [1, 2, 3], quorumSize: 2 }) },
@@ -161,7 +161,7 @@ describe('the plan of a restore', () => {
     await expect(check('touchesData', [1])).resolves.toBeUndefined();
   });
 
-  it('does not begin another generation when it is run again', () => {
+  it('does not begin another cluster generation when it is run again after an interruption, and only finishes the first', () => {
     const titles = (change: Partial<RestoreFacts>) => planOf(change).steps.map(({ title }) => title);
     const again = { cluster: interrupted, generation: 2 };
     expect(titles({})).toContain('Store and record the next generation');
@@ -178,7 +178,7 @@ it.for([
   { seen: 900, first: 0, highest: 900 },
   { seen: 900, first: 5000, highest: 5000 },
   { seen: 3, first: 0, highest: 7 },
-])('a restore continues above the highest known revision, $highest', async ({ seen, first, highest }) => {
+])("a restored cluster's revisions start above the highest known one, $highest", async ({ seen, first, highest }) => {
   const step: OperationRun['step'] = (_, action) => action({ progress: () => undefined });
   const status = () => ({ members: [{ observation: { sample: { revision: seen } } }] });
   const deps = { store: { listMembers: () => [] }, nodes: { status } };

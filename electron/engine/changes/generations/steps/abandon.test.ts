@@ -17,7 +17,7 @@ function planOf({ hasServed }: { hasServed?: boolean }) {
   return abandonGenerationChange.plan({ clusterId: 'c-1', order }, { cluster, members });
 }
 
-it('a refusal to abandon says how to continue without the hosts that are away', () => {
+it('a refusal to abandon an unfinished restore or recovery says how to continue without the unreachable hosts', () => {
   const routesOf = (kind: string, disks: Record<number, DiskExample>) => {
     const cluster = interruptedAttempt({ command: { kind } });
     const state = classifyAttempt(cluster, surveyedNodes(disks));
@@ -29,7 +29,7 @@ it('a refusal to abandon says how to continue without the hosts that are away', 
   expect(routesOf('recover', { 1: 'wiped', 2: 'away' })).toEqual(['checkHosts', 'continueChange']);
 });
 
-it('abandoning a generation checks for writes before and after stopping it, and only then restores the data', () => {
+it('abandoning an unfinished restore checks for new writes before and after stopping the nodes, and only then puts the old data back', () => {
   const stages = (hasServed?: boolean) =>
     planOf(hasServed === undefined ? {} : { hasServed }).steps.flatMap(
       ({ title }) => /^(Check(?=.* writes)|Stop|Restore)/.exec(title)?.[0] ?? [],
@@ -38,7 +38,7 @@ it('abandoning a generation checks for writes before and after stopping it, and 
   expect(stages()).toEqual(['Check', 'Restore']);
 });
 
-it('abandoning restores and starts the nodes that were not fenced only if the new generation has begun', async () => {
+it('abandoning a restore rolls back and starts the nodes whose old data it never disabled only if the restored cluster has begun to run', async () => {
   const nodesOf = async (verb: string, given: Parameters<typeof planOf>[0]) => {
     const asked: string[] = [];
     const store = { getMember: (nodeId: string) => (asked.push(nodeId), null) };
@@ -53,7 +53,7 @@ it('abandoning restores and starts the nodes that were not fenced only if the ne
   expect(await nodesOf('Start', { hasServed: false })).toEqual(['n-1', 'n-3']);
 });
 
-it('the preview of abandoning a generation lists a stop only if the generation has begun', () => {
+it('the preview of abandoning a restore lists a step that stops the nodes only if the restored cluster has begun to run', () => {
   const verbs = [{}, { hasServed: false }].map((given) =>
     previewAbandonGeneration(planOf(given).cluster)
       .map((line) => line.split(' ')[0])

@@ -14,11 +14,11 @@ it.for<[string, Record<number, DiskExample>, string]>([
   ['a founder is away', { 2: 'away' }, 'unknown'],
   ['a founder was wiped', { 2: 'wiped' }, 'unknown'],
   ["a former member is in another console's attempt", { 3: { generationId: 'c-1/2/7', chosenUpTo: 41 } }, 'unknown'],
-])('a recovery attempt is classified as committed, uncommitted or unknown from the disks: %s', ([, disks, kind]) => {
+])('the disks show whether an interrupted recovery has committed a write: %s', ([, disks, kind]) => {
   expect(classifyAttempt(interruptedAttempt(), surveyedNodes(disks)).seen).toBe(kind);
 });
 
-it('an attempt that only stopped nodes can be abandoned without its disks, unless it follows an unknown one', () => {
+it('a recovery that only stopped nodes can be abandoned without reading their disks, unless an earlier attempt may have committed a write', () => {
   const rerunOf = (order: object) => {
     const cluster = interruptedAttempt(order, { isBegun: false });
     return judgeRerun(cluster, 'abandon', classifyAttempt(cluster, surveyedNodes({ 1: 'away', 2: 'wiped' })));
@@ -26,7 +26,7 @@ it('an attempt that only stopped nodes can be abandoned without its disks, unles
   expect([rerunOf({}), rerunOf({ cannotBeAbandoned: true })]).toEqual(['discards', 'refused']);
 });
 
-describe('a restore while an earlier restore is unfinished', () => {
+describe('a backup restore while an earlier restore is unfinished', () => {
   const restore = { kind: 'restore', file: '/night.backup', sha256: 'a', revisionBump: 1 } as const;
   const undo = { kind: 'undoRestore', generation: 1, revisionBump: 1 } as const;
   const others = [{ ...restore, sha256: 'b' }, { ...restore, revisionBump: 2 }, undo];
@@ -36,26 +36,26 @@ describe('a restore while an earlier restore is unfinished', () => {
   const rerunsOf = (command: ReseedCommand, request: ReseedCommand) =>
     [stopping, begun, committed].map((attemptOf) => judgeRerun(attemptOf(command), request));
 
-  it('continues it if the backup is the same, under any file name, once the hosts have the snapshot', () => {
+  it('continues the earlier one if the backup is the same, under any file name, once the hosts have the snapshot', () => {
     expect(rerunsOf(restore, { ...restore, file: '/copy.backup' })).toEqual(['replaces', 'continues', 'continues']);
   });
 
-  it.for(others)('is refused if it differs, until the earlier restore has committed: %j', (other) => {
+  it.for(others)('is refused if it differs, until the earlier restore has committed a write: %j', (other) => {
     expect(rerunsOf(restore, other)).toEqual(['refused', 'refused', 'begins']);
   });
 
-  it('replaces it if both replay to the same revision, until the hosts have the snapshot', () => {
+  it('replaces the earlier one if both replay the archived log to the same revision, but only until the hosts have the snapshot', () => {
     const replayed = { ...restore, revision: 7 };
     expect(rerunsOf(replayed, { ...replayed, sha256: 'b' })).toEqual(['replaces', 'refused', 'begins']);
   });
 
-  it('does not continue a request that is being abandoned or was abandoned', () => {
+  it('does not continue the earlier one if that is being abandoned or was abandoned', () => {
     const givenUp = (abandon: string) => interruptedAttempt({ command: undo, abandon });
     expect(['abandoning', 'abandoned'].map((one) => judgeRerun(givenUp(one), undo))).toEqual(['refused', 'begins']);
     expect(pendingUndoGeneration(givenUp('abandoned'))).toBeNull();
   });
 
-  it('rolls back to the requested generation, not to the data that the first run set aside', () => {
+  it('that repeats an interrupted undo goes back to the data first requested, not to the data that the interrupted run moved away', () => {
     expect([undo, restore].map(committed).map(pendingUndoGeneration)).toEqual([1, null]);
   });
 });
@@ -67,7 +67,7 @@ it.for([
   ['committed', [], true, 'begins'],
   ['committed', ['n-2'], false, 'begins'],
 ] as const)(
-  'after a %s recovery, a rerun that leaves out %j (quorum lacking: %s) is judged as "%s"',
+  'after an interrupted disaster recovery whose first write is %s, a rerun without the nodes %j (no quorum: %s) is judged as "%s"',
   ([seen, without, lacksQuorum, rerun]) => {
     expect(judgeRerun(interruptedAttempt(), { kind: 'recover', without: [...without] }, { seen, lacksQuorum })).toBe(
       rerun,
@@ -75,7 +75,7 @@ it.for([
   },
 );
 
-describe('a new recovery attempt', () => {
+describe('a new attempt at an interrupted disaster recovery', () => {
   const after = (cluster: StoredCluster, request: Partial<AttemptRequest> = {}) =>
     newAttemptOf({ cluster: () => cluster, listNodes: () => [] } as unknown as FleetStore, 'c-1', {
       command: { kind: 'recover', without: [] },
@@ -84,28 +84,28 @@ describe('a new recovery attempt', () => {
     });
   const begun = interruptedAttempt();
 
-  it('replaces an uncommitted attempt, and keeps the information needed to abandon both', () => {
+  it('replaces an attempt that has committed no write, and keeps the information needed to abandon both', () => {
     const { before, fenced } = begun.order!;
     const generation = expect.objectContaining({ number: 3, startedAtUnixMs: 2 });
     expect(after(begun)).toEqual({ ...begun.order, before, fenced, generation, earlierIds: ['c-1/2/1'] });
   });
 
-  it('reuses the generation number, but not the ID, of an attempt that had not begun', () => {
+  it('reuses the cluster generation number, but not the generation ID, of an attempt that had only stopped nodes', () => {
     const { generation } = after(interruptedAttempt({}, { isBegun: false }));
     expect(generation).toMatchObject({ number: 2, startedAtUnixMs: 2 });
   });
 
-  it('cannot be abandoned if the previous attempt may have committed, and neither can a later one', () => {
+  it('cannot be abandoned if the previous attempt may have committed a write, and neither can a later one', () => {
     expect(after(begun, { seen: 'unknown' }).cannotBeAbandoned).toBe(true);
     expect(after(interruptedAttempt({ cannotBeAbandoned: true })).cannotBeAbandoned).toBe(true);
   });
 
-  it('builds on the generation of an attempt that has committed', () => {
+  it('builds on the data of an earlier attempt that has committed a write', () => {
     const { before, earlierIds, cannotBeAbandoned } = after(begun, { seen: 'committed' });
     expect([before.generation?.number, earlierIds, cannotBeAbandoned]).toEqual([2, undefined, undefined]);
   });
 
-  it("has a higher generation number than another console's attempt on the disks", () => {
+  it('takes a higher cluster generation number than an attempt by another admin console that it finds on the disks', () => {
     expect(after(begun, { above: 5 }).generation.number).toBe(6);
   });
 });

@@ -9,18 +9,18 @@ function stops(at: { begun: number; served: number; hasStoodDown?: boolean; runs
   return isNodeGenerationOutdated(outdated, runs === undefined ? null : { generation: runs });
 }
 
-it('no node is stopped as outdated while the newest generation has not served', () => {
+it('no node is stopped for running on pre-restore data until the most recently restored cluster has served clients', () => {
   expect(stops({ begun: 2, served: 1, hasStoodDown: false, runs: 1 })).toBe(false);
   expect(stops({ begun: 3, served: 2, hasStoodDown: false, runs: 1 })).toBe(false);
 });
 
-it('a former member is stopped as outdated once, and again if it is seen running', () => {
+it('a node that a restore or recovery dropped from the cluster is stopped once, and again if it is later seen running', () => {
   expect(stops({ begun: 2, served: 2, hasStoodDown: false })).toBe(true);
   expect(stops({ begun: 2, served: 2, hasStoodDown: true })).toBe(false);
   expect(stops({ begun: 2, served: 2, hasStoodDown: true, runs: 1 })).toBe(true);
 });
 
-it('a member is stopped as outdated only if it runs on the data of an earlier generation', () => {
+it('after a restore or recovery, a current member is stopped automatically only if it still runs on the data from before', () => {
   expect([1, 2].map((runs) => stops({ begun: 2, served: 2, runs }))).toEqual([true, false]);
   expect(stops({ begun: 2, served: 2 })).toBe(false);
 });

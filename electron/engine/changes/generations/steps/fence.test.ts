@@ -61,7 +61,7 @@ function nodeWithData() {
   return { node, run, files, beginGeneration, env };
 }
 
-describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs Linux)', () => {
+describe.skipIf(process.platform !== 'linux')("fencing a node's old data before a restore (needs Linux)", () => {
   it('a fence leaves a marker file and no superblock, and its rollback restores all files', () => {
     const { node, run, files } = nodeWithData();
     const before = files();
@@ -81,7 +81,7 @@ describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs
     expect(files()).toEqual(before);
   });
 
-  it('a rollback keeps the fence of another generation, or of a member that had stood down before', () => {
+  it('a rollback keeps a fence that another restore has set, or that a former member had before', () => {
     const { node, run, files } = nodeWithData();
     run(fenceScript({ ...at, node }));
     const fenced = files();
@@ -91,7 +91,7 @@ describe.skipIf(process.platform !== 'linux')('the fence of a data folder (needs
   });
 
   it.for([1, 2])(
-    'a repeated rollback of %i attempts restores the previous data, wherever it was interrupted',
+    'a rollback of %i restore attempts puts the previous data back when it is repeated, wherever it was interrupted',
     (count) => {
       const second = { generationId: 'c-00000001/3/1700000000001', earlierIds: [generationId] };
       for (let allowed = 0; ; allowed++) {

@@ -48,7 +48,7 @@ it.for([
   ['restore', 'abandoning', false, ['abandonChange'], abandoning],
   ['undoRestore', 'committed', true, ['continueChange', 'applyPlan'], served],
   ['recover', 'unknown', true, ['continueChange'], recovering],
-] as const)('a stored %s that is %s (begun: %s) offers the remedies %j', ([kind, state, hasBegun, offers, row]) => {
+] as const)("an old release's %s that is %s (begun: %s) offers actions %j", ([kind, state, hasBegun, offers, row]) => {
   const { cluster } = open(row);
   expect(unfinishedAttempt(cluster)).toMatchObject({ command: { kind }, state, hasBegun });
   expect(remediesOf([assessAttempt({ cluster, members: [] })?.said ?? null]).remedies?.map((one) => one.kind)).toEqual(
@@ -56,7 +56,7 @@ it.for([
   );
 });
 
-it('a restore that an earlier release left unfinished keeps its fenced nodes and generation ID when continued', () => {
+it('a restore that an earlier release left unfinished keeps its list of fenced nodes and its cluster generation ID when it is continued', () => {
   const { store, cluster } = open(stopping);
   const order = newAttemptOf(store, cluster.clusterId, { command: cluster.order!.command, nowUnixMs: 2 });
   expect(order.fenced).toHaveLength(3);
@@ -64,24 +64,24 @@ it('a restore that an earlier release left unfinished keeps its fenced nodes and
   expect(generationIdOfOrder(cluster, order)).toBe('c-3b997416/2/1893456001457');
 });
 
-it('a stored recovery and the restore that it replaced migrate to one attempt, which cannot be abandoned', () => {
+it('an unfinished recovery and the restore that it replaced, as an earlier release stored them, load as one attempt that cannot be abandoned', () => {
   const { order } = open(recovering).cluster;
   expect(order).toMatchObject({ command: { kind: 'recover' }, generation: { number: 5 }, cannotBeAbandoned: true });
   expect([order?.before.generation?.number, order?.fenced.length]).toEqual([3, 3]);
 });
 
-it('a stored recovery that replaced a restore migrates the same way even if it was being abandoned', () => {
+it("an earlier release's unfinished recovery that replaced a restore loads as the same single attempt even if it was being abandoned", () => {
   const { order } = JSON.parse(recovering ?? '') as { order: object };
   const migrated = migrateReseedOrder({ ...order, abandon: 'abandoning' });
   expect(migrated).toEqual(migrateReseedOrder(order));
 });
 
-it("an earlier release's unfinished destruction keeps the lifecycle to restore if it is abandoned", () => {
+it('a cluster that an earlier release left half destroyed remembers the state to return to if the destruction is abandoned', () => {
   expect(open(destroying).cluster).toMatchObject({ lifecycle: 'destroying', beforeDestroy: 'provisioned' });
 });
 
 it.for(captured('00276c64-unfinished.jsonl').trimEnd().split('\n'))(
-  'unfinished change %# of 0.4.0 is read without losing a field',
+  'unfinished operation %# as release 0.4.0 stored it loads with all fields',
   (row) => {
     const { store, cluster } = open(served);
     const written = JSON.parse(row) as { done: string[] }[];
@@ -97,11 +97,11 @@ it.for(captured('00276c64-unfinished.jsonl').trimEnd().split('\n'))(
 
 const rowsOf080 = captured('4997cc13a-clusters.jsonl').trimEnd().split('\n');
 
-it.for(rowsOf080)('cluster %# of 0.8.0 is read without losing a field', (row) => {
+it.for(rowsOf080)('cluster %# as release 0.8.0 stored it loads with all fields', (row) => {
   expect(open(row).cluster).toMatchObject(withoutAway(row));
 });
 
-it('a recovery stored by 0.8.0 keeps the origin of its initial snapshot, and can be continued', () => {
+it('an unfinished disaster recovery stored by release 0.8.0 keeps the origin of its initial snapshot, and can be continued', () => {
   const { cluster } = open(rowsOf080[1]);
   expect(cluster.beginnings?.[0]?.origin).toMatchObject({ generationId: 'c-gz32pr4y', values: [{ from: 1, upTo: 4 }] });
   expect(unfinishedAttempt(cluster)).toMatchObject({
@@ -112,7 +112,7 @@ it('a recovery stored by 0.8.0 keeps the origin of its initial snapshot, and can
 });
 
 it.for(captured('4997cc13a-unfinished.jsonl').trimEnd().split('\n'))(
-  'unfinished change %# of 0.8.0 is read without losing a field',
+  'unfinished operation %# as release 0.8.0 stored it loads with all fields',
   (row) => {
     const { store, cluster } = open(rowsOf080[0]);
     const written = JSON.parse(row) as object[];

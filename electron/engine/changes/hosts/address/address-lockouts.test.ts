@@ -10,12 +10,12 @@ it.for<[string, number, boolean, object, string[]]>([
   ['a client that is connected to this node alone', 1, false, { isConnected: true }, ['n-1']],
   ['a client that another node serves too', 0, false, { isConnected: true, nodeIds: ['n-1', 'n-2'] }, ['n-1']],
   ['a client that made one call to one of several nodes', 0, false, {}, ['n-1']],
-])("changing a node's address, with %s, has %i lockouts", ([, count, isOnlyNode, client, runningNodeIds]) => {
+])('readdressing a node with %s gives %i client lockout warnings', ([, count, isOnlyNode, client, runningNodeIds]) => {
   const recent = recentClients([recentClient({ certificate: 'api' }, client)], { runningNodeIds });
   expect(addressLockouts(node, { isOnlyNode, recent })).toHaveLength(count);
 });
 
-it('a new peer address drops no client address if the node keeps serving clients where it did', () => {
+it("changing a node's peer address does not count as removing its client address if it keeps serving clients at the old one", () => {
   const moved = { address: '192.0.2.9' };
   expect([
     dropsClientAddress(node, moved),

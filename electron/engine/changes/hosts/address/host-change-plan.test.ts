@@ -27,7 +27,7 @@ it.for([
   [2, true, true],
   [3, true, false],
   [2, false, false],
-] as const)('a host change with %i voters and new addresses: %s, stops writes: %s', ([voters, moves, outage]) => {
+] as const)('editing a host of %i voters (new addresses: %s) stops writes: %s', ([voters, moves, outage]) => {
   expect(judgeHostChange(factsOf(carried(voters), { moves }))).toMatchObject({
     refusals: [],
     risks: outage ? [{ kind: 'outage' }] : [],
@@ -59,7 +59,7 @@ it.for([
   ['a copy of a home that is still in use', withOtherHome({ hasNodes: true, isOldInUse: true }), 'Log in as ops'],
   ['another home without the nodes, once the old login has gone', withOtherHome({}), MOVE],
   ['a login without root, in the system place', factsOf(inSystem), 'cannot become root'],
-] as const)('a host change is refused for %s', ([, facts, why]) => {
+] as const)("editing a host's login or address is refused for %s", ([, facts, why]) => {
   expect(judgeHostChange(facts).refusals).toEqual([expect.stringContaining(why)]);
 });
 
@@ -68,7 +68,7 @@ it.for([
   [3, ['db2'], false],
   [3, ['db2', 'db3'], true],
   [4, ['db2', 'db3'], true],
-] as const)('after a host change, with %i hosts and %o away, the cluster update waits: %s', ([voters, away, waits]) => {
+] as const)('editing one of %i hosts, with %o down, defers the cluster update: %s', ([voters, away, waits]) => {
   const cluster = carried(voters, { away });
   expect(pendingClusterUpdate(factsOf(cluster), cluster)?.waits).toBe(waits);
 });
@@ -86,14 +86,14 @@ it("changing a host's SSH key file while no other host is reachable needs no lat
   ]);
 });
 
-it("without the CA key, a host's login can still be changed, and the update of the cluster waits", () => {
+it("without the CA key, a host's SSH login can still be changed, but updating the cluster with it is deferred", () => {
   const cluster = carried(3, { hasKey: false });
   const facts = factsOf(cluster, { moves: false });
   expect(judgeHostChange(facts).refusals).toEqual([]);
   expect(pendingClusterUpdate(facts, cluster)?.waits).toBe(true);
 });
 
-it('a host change accepts a new home directory that holds the nodes, and any home on a reinstalled host', () => {
+it("editing a host's SSH login accepts a new home directory that holds its nodes, and any home on a reinstalled host", () => {
   expect(judgeHostChange(withOtherHome({ hasNodes: true }))).toMatchObject({ refusals: [], warnings: [] });
   expect(judgeHostChange(withOtherHome({ isReinstalled: true }))).toMatchObject({
     refusals: [],
@@ -101,12 +101,12 @@ it('a host change accepts a new home directory that holds the nodes, and any hom
   });
 });
 
-it('a host change accepts a root login in the system installation mode', () => {
+it("editing a host's SSH login accepts root if the nodes are installed system-wide", () => {
   const asRoot = { facts: { privilege: 'root' }, unfit: [] } as const;
   expect(judgeHostChange(factsOf(inSystem, { login: asRoot })).refusals).toEqual([]);
 });
 
-it('a host change is refused if the new login fails, and offers to trust an unknown but not a changed key', () => {
+it('editing a host is refused if the new SSH login fails, with an offer to trust an unknown host key but not a changed one', () => {
   const failing = (kind: 'hostKeyUnknown' | 'hostKeyChanged') => {
     const { failure } = new FailureError({ kind, message: 'No.', nextStep: 'Look.' });
     const { refusals, remedies = [] } = judgeHostChange(factsOf(carried(3), { login: { failure } }));
@@ -116,7 +116,7 @@ it('a host change is refused if the new login fails, and offers to trust an unkn
   expect([failing('hostKeyUnknown'), failing('hostKeyChanged')]).toEqual([true, false]);
 });
 
-it('a host change restarts no node while a recovery is unfinished', () => {
+it("editing a host's login or address restarts no node while a disaster recovery is unfinished", () => {
   const beginnings = [{ kind: 'recover', hasServed: false, beganAtUnixMs: 1 }];
   const order = { command: { kind: 'recover' }, generation: { number: 2, startedAtUnixMs: 1 }, fenced: [] };
   const cluster = {
@@ -132,7 +132,7 @@ it('a host change restarts no node while a recovery is unfinished', () => {
   });
 });
 
-it('a host change in a cluster that needs an upgrade defers the update of the cluster, and restarts no node', () => {
+it('editing a host of a cluster that needs an upgrade defers updating the cluster, and restarts no node', () => {
   const upgrade = upgradeNeedFor('orders', '0.6.0-abc', null);
   const cluster = carried(2, { status: { ...carried(2).status, upgrade } });
   expect(pendingClusterUpdate(factsOf(cluster), cluster)?.waits).toBe(true);
@@ -144,7 +144,7 @@ it('a host change in a cluster that needs an upgrade defers the update of the cl
   });
 });
 
-it('a host change warns of stopped nodes and of the new client address, but not if only the login changes', () => {
+it("editing a host's address warns of stopped nodes and of the new client address, but editing only its SSH login does not", () => {
   const status = clusterStatusOf(
     observedExample({ voters: 3, change: { 3: { service: { state: 'stopped' }, sample: false } } }),
   );

@@ -42,7 +42,7 @@ test.for([
   [{ listenPeer: '::' }, '::', '::'],
   [{ listenPeer: '::', clientAddress: 'c' }, '::', 'c'],
   [{ clientAddress: 'c', listenClient: '::' }, 'a', '::'],
-] as const)('a node at a with %j listens on %s and %s', ([given, peer, client]) => {
+] as const)('a node with address "a" and %j listens on %s for peers and %s for clients', ([given, peer, client]) => {
   expect(listenAddressesOf({ address: 'a', ...given })).toEqual({ peer, client });
 });
 
@@ -59,16 +59,16 @@ test.for([
   ['returns to the address of the login', managed, { peerAddress: null }, true, '192.0.2.1'],
   ['goes on with a change that is repeated', managed, { peerAddress: '10.1.0.1' }, true, '10.1.0.1'],
   ['is not concerned by a new name', managed, { name: 'db2' }, false, '10.1.0.1'],
-] as const)('after a host change, a node %s', ([, host, given, moves, address]) => {
+] as const)("after its host's addresses are edited, a node %s", ([, host, given, moves, address]) => {
   const move = hostMoveOf(host, given, [memberOn(host)]);
   expect([move.moves, nodeAddressesOf(move.wanted).address]).toEqual([moves, address]);
 });
 
-test("a host change keeps a node's peer address even if this console logs in at a different address", () => {
+test("editing a host keeps its node's peer address even if this admin console reaches the host over SSH at a different address", () => {
   expect(hostMoveOf(plain, { listenClient: '::' }, [memberOn(managed)]).wanted.peerAddress).toBe('10.1.0.1');
 });
 
-test('an address change keeps the addresses in the log, and former client addresses until the move is done', () => {
+test('a node with a new client address keeps its address in the Paxos log, and remembers former client addresses until the change is done', () => {
   const founder = memberOn(plain);
   const to = (clientAddress: string) => ({ address: founder.address, clientAddress });
   const first = withNewAddresses(founder, to('a'), true);
@@ -90,7 +90,7 @@ test.for([
   ['192.0.2.1', ['192.0.2.1', '127.0.0.1'], 0],
   ['10.1.0.1', ['192.0.2.1', '10.1.0.1'], 1],
   ['0.0.0.0', ['192.0.2.1', '127.0.0.1'], 1],
-] as const)('a move to %s with listeners on %j has %i port conflicts', ([to, taken, count]) => {
+] as const)('moving a node to address %s, with its port in use on %j, has %i port conflicts', ([to, taken, count]) => {
   const listeners: GatheredHostFacts['listeners'] = taken.map((address) => ({ address, port: 2379 }));
   const [was, is] = [{ ownAddress: usable('192.0.2.1') }, { ownAddress: usable(to), listeners }];
   expect(portConflicts(memberOn(plain), { was, is })).toHaveLength(count);
@@ -102,13 +102,13 @@ test.for([
   [{ address: '10.1.0.1', listenPeer: '127.0.0.1' }, ['fail']],
   [{ address: '10.1.0.1', listenClient: '127.0.0.1' }, ['pass', 'pass']],
   [{ address: '10.1.0.1', clientAddress: 'fd00::1', listenClient: '0.0.0.0' }, ['pass', 'fail']],
-] as const)('the bindable addresses %j get the check verdicts %j', ([node, verdicts]) => {
+] as const)("the check of a node's advertised and listen addresses %j gives %j", ([node, verdicts]) => {
   const { peer, client } = listenAddressesOf(node);
   const findings = addressFindings(node, { ownAddress: usable(peer), ownClientAddress: usable(client) });
   expect(findings.map(({ verdict }) => verdict)).toEqual(verdicts);
 });
 
-test('an advertised address is refused unless it is one address that can be connected to', () => {
+test("a node's advertised address is refused unless it is a single address that can be connected to", () => {
   const texts = ['0.0.0.0', '::', '0::0', 'a,b', 'db1:2380', 'https://db1', 'fe80::1%eth0', '1:2:3', '10.1', '$(id)'];
   expect(texts.filter((peerAddress) => hostNetworkChangeSchema.safeParse({ peerAddress }).success)).toEqual([]);
   expect(hostNetworkChangeSchema.parse({ listenPeer: '[::]' })).toEqual({ listenPeer: '::' });

@@ -28,18 +28,18 @@ function outcomeOf(kind: SshErrorKind, after: HostCheckResult | undefined) {
   return runHostFix(run, { request, host: 'alpha', deeds: { poll, execute } });
 }
 
-it('a fix whose commands have an unknown outcome takes its result from a new check', async () => {
+it('an automatic fix of a host problem whose commands have an unknown outcome takes its result from checking the host again', async () => {
   expect(await outcomeOf('outcomeUnknown', swap('pass', 'hardly used'))).toBe('swap on alpha: hardly used.');
   await expect(outcomeOf('outcomeUnknown', swap('warn', 'used'))).rejects.toThrow(
     'The result of the commands is unknown, but the result for swap is still warn: used.',
   );
 });
 
-it('a fix ends as unknown if its commands and the new check both have no result', async () => {
+it('an automatic fix of a host problem ends as unknown if neither its commands nor checking the host again give a result', async () => {
   expect(await outcomeOf('outcomeUnknown', undefined)).toMatchObject({ state: 'unknown' });
   expect(await outcomeOf('outcomeUnknown', swap('unknown', 'no answer'))).toMatchObject({ state: 'unknown' });
 });
 
-it('a fix fails if its commands have failed, even if the check passes', async () => {
+it('an automatic fix of a host problem fails if its commands have failed, even if the host then passes the check', async () => {
   await expect(outcomeOf('commandFailed', swap('pass', 'hardly used'))).rejects.toThrow('cut off');
 });

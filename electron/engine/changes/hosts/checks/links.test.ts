@@ -32,7 +32,7 @@ function portAt(address: string): LinkCheckHost['ports'][number] {
   return { port: 2380, address, own: { state: 'usable', resolved: address } };
 }
 
-it('the link check says why a listener did not start: a timeout, a lost connection or an early exit', async () => {
+it('the connectivity check between hosts says why its test listener did not start: a timeout, a lost connection or an early exit', async () => {
   const late = silentHost(1, { exitCode: null, signal: null, error: cutOff });
   const lost = silentHost(2, { exitCode: null, signal: null, error: cutOff });
   const ended = silentHost(3, { exitCode: 1, signal: null, error: null });
@@ -48,7 +48,7 @@ it('the link check says why a listener did not start: a timeout, a lost connecti
   });
 });
 
-it('the link check listens and connects only once for all logins on the same machine', async () => {
+it('the connectivity check between hosts listens and connects only once for all SSH logins on the same machine', async () => {
   const done: string[] = [];
   const login = (name: string, machine: number): LinkCheckHost => {
     const stdout = new PassThrough();

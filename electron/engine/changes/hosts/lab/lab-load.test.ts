@@ -10,11 +10,11 @@ function partsOf(given: Partial<StoredCluster>): TrialLoadDeps {
   };
 }
 
-it('the trial load is refused for a cluster that is not a trial cluster', async () => {
+it('the demo load generator is refused for any cluster but the local trial cluster', async () => {
   await expect(generateTrialLoad(partsOf({ origin: 'operator' }), 'c-1').next()).rejects.toThrow(/not a trial cluster/);
 });
 
-it('the trial load ends when the cluster is being destroyed, or the caller cancels', async () => {
+it('the demo load generator stops when its trial cluster is being destroyed, or the caller cancels', async () => {
   const end = async (given: Partial<StoredCluster>, signal?: AbortSignal) => {
     const load = generateTrialLoad(partsOf({ origin: 'lab', ...given }), 'c-1', signal);
     await load.next();

@@ -11,7 +11,7 @@ const facts = {
   hasHidden: false,
 };
 
-it('entering or ending maintenance reserves the host', () => {
+it('putting a host into maintenance, or taking it out, reserves the host against concurrent operations', () => {
   expect(enterMaintenance.plan(order, facts)).toMatchObject({
     touches: { reserves: ['h-1'] },
     steps: [{ title: 'Enter maintenance' }],
@@ -22,6 +22,6 @@ it('entering or ending maintenance reserves the host', () => {
   });
 });
 
-it('entering maintenance has no steps on a host without nodes', () => {
+it('putting a host without nodes into maintenance has no steps to run', () => {
   expect(enterMaintenance.plan(order, { ...facts, members: [] }).steps).toEqual([]);
 });

@@ -76,7 +76,7 @@ function fleet(second: Partial<MachineIdentity> & { isOfLab?: boolean; isInMaint
 const whole = (...names: string[]) =>
   names.flatMap((name) => ['take', 'run', 'take', 'reboot', 'release'].map((verb) => `${verb} ${name}`));
 
-test('hosts are rebooted one by one, the one in maintenance first, and all of them again by the next request', async () => {
+test('a rolling reboot takes hosts one by one, the one in maintenance first, and the next request reboots all of them again', async () => {
   const { state, reboot } = fleet({ isInMaintenance: true });
   await reboot();
   await reboot();
@@ -88,14 +88,14 @@ test.each([
   [{ bootId: own.bootId }, 'ownComputer'],
   [{ machineId: own.machineId, hostname: own.hostname }, 'ownComputer'],
   [{ bootId: null }, 'badFacts'],
-])('a host with %j is refused before anything is done on any host', async (second, kind) => {
+])('a rolling reboot is refused before it touches any host if one has %j', async (second, kind) => {
   const { state, reboot } = fleet(second);
   await expect(reboot()).rejects.toMatchObject({ failure: { kind } });
   expect(state.did).toEqual([]);
 });
 
 test.each(['take b', 'run b', 'reboot b', 'release b'])(
-  'a reboot stops when "%s" fails, and resumes without repeating a step',
+  'a rolling reboot of hosts stops when the step "%s" fails, and resumes without repeating a step',
   async (failing) => {
     const { state, reboot } = fleet();
     state.fails = (act) => act === failing;
@@ -108,20 +108,20 @@ test.each(['take b', 'run b', 'reboot b', 'release b'])(
   },
 );
 
-test('a reboot keeps the maintenance lock if the host does not come back', async () => {
+test("a rolling reboot keeps the cluster's maintenance lock if the rebooted host does not come back", async () => {
   const { state, reboot } = fleet();
   state.boots = false;
   await expect(reboot()).rejects.toMatchObject({ failure: { kind: 'notBooted' } });
   expect(state.did.at(-1)).toBe('reboot a');
 });
 
-test('all hosts are checked first, and each is rebooted once', async () => {
+test('a rolling reboot checks all hosts first, and reboots each of them once', async () => {
   const rows = (host: string) =>
     ['Enter maintenance', 'Run the command', 'Reboot', 'Catch up'].map((step) => `${host}: ${step}`);
   expect(await fleet().reboot(['a', 'b', 'a'])).toEqual(['a: Check', 'b: Check', ...rows('a'), ...rows('b')]);
 });
 
-test('a reboot resumes once from the progress that 0.3.0 stored, and the next reboot covers all hosts', async () => {
+test('a rolling reboot resumes once from the progress that release 0.3.0 stored, and the next one covers all hosts', async () => {
   const { state, reboot, store } = fleet();
   const key = sha256(JSON.stringify([['a', 'b', 'c'].map(idOf), 'upgrade']));
   store.putDocument('reboot', key, { atUnixMs: state.nowMs, progress: { [idOf('a')]: { bootId: 'a', isDone: true } } });
@@ -130,7 +130,7 @@ test('a reboot resumes once from the progress that 0.3.0 stored, and the next re
   expect(state.did).toEqual(whole('b', 'c', 'a', 'b', 'c'));
 });
 
-test('a reboot that is repeated a day after a failed run skips no host', async () => {
+test('a rolling reboot that is repeated a day after a failed run skips no host', async () => {
   const { state, reboot } = fleet();
   state.fails = (act) => act === 'take b';
   await expect(reboot()).rejects.toThrow('take failed');
@@ -149,7 +149,7 @@ test('a second reboot of a host is refused while the first runs', async () => {
   ]);
 });
 
-test('a continued reboot checks its host again', async () => {
+test('a resumed rolling reboot checks its host again', async () => {
   const { state, reboot } = fleet();
   state.fails = (act) => act === 'reboot a';
   await expect(reboot()).rejects.toThrow('reboot failed');
@@ -161,7 +161,7 @@ test('a continued reboot checks its host again', async () => {
 test.each([
   [null, 'stopped'],
   ['upgrade', 'roleNeeded'],
-])('an operator who stops a reboot with the command %j gets: %s', async (command, expected) => {
+])('the operator role cancelling a host reboot with the command %j gets: %s', async (command, expected) => {
   const { state, deps } = fleet();
   state.boots = false;
   const pause = (signal: AbortSignal) => once(signal, 'abort').then(() => signal.throwIfAborted());

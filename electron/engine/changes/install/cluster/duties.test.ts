@@ -60,14 +60,14 @@ it.for<Change>([{ sample: { dutiesRevision: 7 } }, { sample: false }])(
   },
 );
 
-it('delivering settings succeeds with one reachable host, and fails with none or after losing the lock', async () => {
+it('delivering alert and backup settings succeeds with one reachable host, and fails with none or after losing the lock on the hosts', async () => {
   const [all, away] = [{ 1: loaded, 2: loaded, 3: loaded }, failing('unreachable')];
   expect((await deliver(all, { 1: away, 2: away })).outcome).toContain('not in effect on node-1 and node-2');
   await expect(deliver(all, { 1: away, 2: away, 3: away })).rejects.toMatchObject({ failure: { kind: 'hostsLeft' } });
   await expect(deliver(all, { 2: failing('lockLost') })).rejects.toMatchObject({ failure: { kind: 'lockLost' } });
 });
 
-it('delivering settings skips a host that was unreachable when the lock was taken', async () => {
+it('delivering alert and backup settings skips a host that was unreachable when the hosts were locked for the operation', async () => {
   const { outcome, details } = await deliver({ 1: loaded, 2: loaded, 3: loaded }, { 2: failing('lockLost') }, false);
   expect(outcome).toContain('not in effect on node-2');
   expect(details[1]).toBe('host-2 did not respond when the cluster was locked.');

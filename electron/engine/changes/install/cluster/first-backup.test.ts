@@ -20,14 +20,14 @@ function stateOf(report: Partial<BackupReport>, { hasTrouble = false, quorumConn
   return firstBackupStateOf(status, { lastAtUnixMs: 100, hasTrouble });
 }
 
-it('a change waits until a new backup of this generation is at the current destination', () => {
+it("the wait for a cluster's first backup ends only once a new backup of its current data is at the current backup destination", () => {
   expect(stateOf({})).toBeNull();
   expect(stateOf({ sent: { atUnixMs: 100, revision: 5 } })).toBeNull();
   expect(stateOf({ sent: { atUnixMs: 200 } })).toBeNull();
   expect(stateOf({ sent: { atUnixMs: 200, revision: 5 } })).toBe('sent');
 });
 
-it('a change does not wait without log archiving, without a quorum, or after a new failure', () => {
+it("an operation does not wait for a cluster's first backup without log archiving, without a quorum, or after a new backup failure", () => {
   expect(stateOf({ log: undefined })).toBe('unneeded');
   expect(stateOf({}, { quorumConnected: false })).toBe('stuck');
   expect(stateOf({ trouble })).toBe('stuck');

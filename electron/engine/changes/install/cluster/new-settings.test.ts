@@ -16,7 +16,7 @@ it.each([
   ['below the data', 64, 8, 1],
   ['that holds the data', 64, 10, 0],
   ['that is reached already', 8, 8, 0],
-])('a quota %s is refused only if it newly stops puts', (_, quotaBytes, wanted, refusals) => {
+])('a storage quota %s is refused only if it newly stops puts', (_, quotaBytes, wanted, refusals) => {
   const status = statusWith({ store: { bytes: 10, quotaBytes } });
   expect(settingRefusals(status, changed({}, { quotaBytes: wanted }))).toHaveLength(refusals);
 });
@@ -47,12 +47,12 @@ it.each<[ClusterSettings, ClusterSettings]>([
   [{}, { maxRequestBytes: 65_536 }],
   [{}, { maxConnections: 64 }],
   [{ backupEveryMs: 60_000 }, {}],
-])('a settings change from %j to %j has a risk, and the reverse has none', (more, less) => {
+])('changing cluster settings from %j to %j is flagged as risky, but not back', (more, less) => {
   const routes = [changed(more, less), changed(less, more), changed(more, more)];
   expect(routes.map((route) => settingRisks(route).length)).toEqual([1, 0, 0]);
 });
 
-it('turning off recordChanges has a risk, and turning it on has none', () => {
+it('turning off the cluster setting recordChanges is flagged as risky, and turning it on is not', () => {
   const routes = [changed({}, { recordChanges: true }), changed({ recordChanges: true }, {})];
   expect(routes.map((route) => settingRisks(route).length)).toEqual([0, 1]);
 });

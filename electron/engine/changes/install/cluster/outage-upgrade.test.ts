@@ -4,7 +4,7 @@ import { cluster } from './nodes-under-test.ts';
 import { outageUpgradeSteps } from './outage-upgrade.ts';
 import type { Rollout } from './rollout.ts';
 
-it('a failed upgrade with an outage says that the nodes may stay stopped, once it has begun to stop them', async () => {
+it('an upgrade that stops all nodes at once says on failure that they may stay stopped, if it has begun to stop them', async () => {
   const { stop, explain } = outageUpgradeSteps(cluster);
   const error = new FailureError({ kind: 'unreachable', message: 'connection refused', nextStep: 'Check the port.' });
   expect(explain(error)).toBe(error);

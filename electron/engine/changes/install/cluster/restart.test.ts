@@ -24,7 +24,7 @@ async function previewOf({ voters = 3, stored = [] as object[] }, more: Partial<
   return previewOfPlan((await planChange(deps, rollingRestartChange, { order: { clusterId } })).plan);
 }
 
-it('a rolling restart interrupted under 0.7.0 resumes, and skips only the restarted nodes that work', async () => {
+it('a rolling restart interrupted under release 0.7.0 resumes, and skips only the already restarted nodes that are healthy', async () => {
   const members = [1, 2, 3].map(nodeIdOf);
   const stored = [
     {
@@ -50,11 +50,11 @@ it.for([
   [3, undefined],
   [2, ['outage']],
   [1, ['interruption']],
-] as const)('a restart of %i voters has the risks %j', async ([voters, kinds]) => {
+] as const)('a rolling restart of %i voters is flagged with the risks %j', async ([voters, kinds]) => {
   expect((await previewOf({ voters })).risks?.map(({ kind }) => kind)).toEqual(kinds);
 });
 
-it('a restart is not refused for a missing supervisor, and reports only a stopped node as not running', () => {
+it('a rolling restart is not refused because a node lacks its supervisor process, and reports only a stopped node as not running', () => {
   const check = (step: object, mustStart = false) => {
     const desired = { member: { name: 'node-2' }, host: { name: 'db2' } };
     const hosts = [{ desired, mustStart, inspected: { steps: [{ change: 'start', ...step }] } }];

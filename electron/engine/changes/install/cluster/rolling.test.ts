@@ -39,11 +39,11 @@ async function restartOfFirst(example: Example, away: number[] = []): Promise<st
   return happened.flatMap((what) => (what.endsWith('Turn') ? [] : what.replace(' 1', '')));
 }
 
-it.for([1, 2])('a restart does not wait for a spare voter if the quorum needs all %i', async (voters) => {
+it.for([1, 2])('a node restarts without waiting if the quorum needs all %i voters anyway', async (voters) => {
   expect(await restartOfFirst({ voters })).toEqual(['restarts']);
 });
 
-it('a restart is refused at once if the missing node is stopped, or its host does not respond', async () => {
+it('a rolling restart that would lose the quorum is refused without waiting if the missing node is stopped, or its host does not respond', async () => {
   expect(await restartOfFirst({ voters: 3, change: { 3: down('stopped') } })).toEqual(['wouldLoseQuorum']);
   expect(await restartOfFirst({ voters: 3, change: { 3: { never: true } } }, [3])).toEqual(['wouldLoseQuorum']);
 });
@@ -52,13 +52,13 @@ it.for([down('restarting'), { never: true }])('a restart waits for a node that m
   expect(await restartOfFirst({ voters: 3, change: { 3: missing } })).toEqual(['waits', 'wouldLoseQuorum']);
 });
 
-it('a restart waits once for a leader, and not at all if too few nodes run', async () => {
+it('a rolling restart of a leaderless cluster waits once for a leader, and not at all if too few nodes run to elect one', async () => {
   const apart = { 1: leaderless, 2: leaderless, 3: down('stopped') };
   expect(await restartOfFirst({ voters: 3, change: apart })).toEqual(['waits', 'restarts']);
   expect(await restartOfFirst({ voters: 3, change: { ...apart, 2: down('stopped') } })).toEqual(['restarts']);
 });
 
-it('a rolling restart restarts each node under the maintenance lock', async () => {
+it("a rolling restart holds the cluster's maintenance lock while it restarts each node", async () => {
   const cluster = new ScriptedCluster({ voters: 3 });
   await runRollingRestart(cluster, { clusterId, nodes: [restartOf(cluster, 2), restartOf(cluster, 3)] }, run);
   expect(cluster.happened.join()).toBe('takeTurn,restarts 2,releaseTurn,takeTurn,restarts 3,releaseTurn');
@@ -81,17 +81,17 @@ async function rollback(voters: number, { isSeen }: { isSeen: boolean }) {
   return { message, after: happened.slice(happened.indexOf('puts back 2') + 1) };
 }
 
-it.for([true, false])('a rollback does not restart a node that the quorum needs (failure seen: %s)', async (isSeen) => {
+it.for([true, false])('a rollback restarts no node that the quorum needs (node seen to fail: %s)', async (isSeen) => {
   const { message, after } = await rollback(3, { isSeen });
   expect(after).not.toContain('restarts 2');
   expect(message).toMatch(/previous files of .*node-2 were also restored, but take effect only with a restart/);
 });
 
-it('a rollback restarts a node that the quorum can spare, under the maintenance lock', async () => {
+it("the rollback of a failed rolling restart restarts a node that the quorum can spare, holding the cluster's maintenance lock", async () => {
   expect((await rollback(5, { isSeen: true })).after).toEqual(['takeTurn', 'restarts 2', 'releaseTurn']);
 });
 
-it('a rolling restart begins with a node that does not work', async () => {
+it('a rolling restart begins with a node that is already unhealthy', async () => {
   const cluster = new ScriptedCluster({ voters: 5, change: { 3: down('stopped') } });
   await runRollingRestart(cluster, { clusterId, nodes: [restartOf(cluster, 2), restartOf(cluster, 3)] }, run);
   expect(cluster.happened.filter((what) => what.startsWith('restarts'))).toEqual(['restarts 3', 'restarts 2']);

@@ -42,7 +42,7 @@ it.each<[ClusterSettings, ClusterSettings, string, RecentClients | null]>([
   [metrics, { listenMetrics: { port: 2382 } }, 'port 2381', recentClients([], { metricsClients: null })],
   [metrics, { listenMetrics: { address: '127.0.0.1', port: 2381 } }, 'from 10.0.0.2', scraped],
   [{ tlsSans: ['a.example.org', 'b.example.org'] }, { tlsSans: ['a.example.org'] }, 'to b.example.org', null],
-])('a change from %j to %j is a lockout that says “%s”', async (before, settings, said, recent) => {
+])('changing settings from %j to %j warns of locked-out clients: “%s”', async (before, settings, said, recent) => {
   expect(await lockoutsOf(before, settings, recent)).toEqual([expect.stringMatching(`^lockout: .*${said}`)]);
 });
 
@@ -55,16 +55,16 @@ it.each<[ClusterSettings, ClusterSettings, RecentClients | null]>([
   [metrics, { listenMetrics: { address: '0.0.0.0', port: 2381 } }, null],
   [{ tlsSans: ['a.example.org'] }, { tlsSans: ['*.example.org'] }, null],
   [{ recordChanges: true }, { quotaBytes: 1 << 30, maxConnections: 64, watchProgressMs: 1000 }, null],
-])('a change from %j to %j that refuses no client is no lockout', async (before, settings, recent) => {
+])('changing settings from %j to %j gives no client lockout warning', async (before, settings, recent) => {
   expect(await lockoutsOf(before, settings, recent)).toEqual([]);
 });
 
-it('a limit on connections is a lockout if the other nodes cannot take the clients of one that restarts', async () => {
+it('a new connection limit warns of locked-out clients if the other nodes cannot take the clients of one that restarts', async () => {
   const sample = { clients: { connections: 100, top: [] } };
   const found = await Promise.all([149, 150].map((maxConnections) => lockoutsOf({}, { maxConnections }, null, sample)));
   expect(found.map(({ length }) => length)).toEqual([1, 0]);
 });
 
-it('returning to the applied settings is a lockout if clients rely on what an abandoned apply has left', async () => {
+it('returning to the last applied settings warns of locked-out clients if they rely on settings left by an abandoned rollout', async () => {
   expect(await lockoutsOf(null, {}, withPassword, { settings: { ...timeouts, ...optional } })).toHaveLength(1);
 });

@@ -17,11 +17,11 @@ function afterBeginnings(beginnings: ReseededCluster['beginnings']): Promise<boo
   return hasStoppedWriting(port, observed.cluster.clusterId, new AbortController().signal);
 }
 
-it('a cluster with an interrupted restore counts as having stopped writes, and a new cluster does not', async () => {
+it('when hosts are unreachable during a rollout, a cluster with an interrupted restore counts as already down, and a new cluster does not', async () => {
   expect(await afterBeginnings([{ generation: 2, kind: 'restore', beganAtUnixMs: NOW, hasServed: false }])).toBe(true);
   expect(await afterBeginnings([])).toBe(false);
 });
 
-it('a majority is more than half', () => {
+it('a majority of hosts is more than half of them', () => {
   expect([isMajority(1, 3), isMajority(2, 3), isMajority(2, 4), isMajority(1, 1)]).toEqual([false, true, false, true]);
 });

@@ -22,8 +22,8 @@ function shell(lines: string, programs: readonly string[], reachedAt = '192.0.2.
 }
 
 // The resolver reads 0x7f000101 as 127.0.1.1 and refuses a..b, both without asking a server.
-describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
-  it.for(['python3', 'perl'])('is resolved and test-bound with %s', (program) => {
+describe.skipIf(process.platform !== 'linux')("the address that a host's node will listen on", () => {
+  it.for(['python3', 'perl'])('is resolved and checked by binding to it with %s', (program) => {
     const tried = (address: string, reachedAt?: string) =>
       parseOwnAddressCheck(shell(ownAddressCheckScript(address), [program], reachedAt));
     expect(tried('0x7f000101')).toMatchObject({ state: 'local', resolved: '127.0.1.1' });
@@ -32,7 +32,7 @@ describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
     expect(tried('a..b')).toMatchObject({ state: 'unresolved', resolved: null });
   });
 
-  it('is still resolved without an interpreter', () => {
+  it('is still resolved on a host without Python or Perl', () => {
     const lines = ownAddressCheckScript('0x7f000101');
     expect(parseOwnAddressCheck(shell(lines, ['timeout', 'getent', 'awk'])).state).toBe('local');
     expect(parseOwnAddressCheck(shell(lines, [])).state).toBe('untried');
@@ -49,7 +49,7 @@ describe.skipIf(process.platform !== 'linux')("a host's own address", () => {
     );
   });
 
-  it.for(['192.0.2.11', '127.0.0.21', 'localhost'])('needs no program if it is %s', (address) => {
+  it.for(['192.0.2.11', '127.0.0.21', 'localhost'])('needs no helper program to be checked if it is %s', (address) => {
     expect(parseOwnAddressCheck(shell(ownAddressCheckScript(address), []))).toMatchObject({
       state: 'usable',
       resolved: address,

@@ -8,7 +8,7 @@ import { folderAccessFinding, folderAccessScript, parseFolderAccess } from './fo
 const said = (folder: string) => execFileSync('sh', ['-s'], { input: folderAccessScript(folder), encoding: 'utf8' });
 const found = (folder: string) => folderAccessFinding(parseFolderAccess(said(folder)), folder)?.found;
 
-it.skipIf(process.platform !== 'linux')('the access check finds folders that systemd hides or that are closed', () => {
+it.skipIf(process.platform !== 'linux')('the install check finds directories a node cannot access', () => {
   expect(found('/home/ops/data')).toContain('its systemd unit hides /home');
   expect(found('/var/tmp')).toContain('its systemd unit hides /var/tmp');
   expect(found('/homes/data')).toBeUndefined();

@@ -12,7 +12,7 @@ it.for([
   ['a full disk', new EtcdCallError('refused', '', { refusal: 'noSpace' }), 'readRunbook', false],
   ['no leader', new EtcdCallError('unavailable', ''), 'showStatus', false],
 ] as const)(
-  'the failure of a node that does not serve gives the advice for its cause: %s',
+  'the error for a node that does not serve after its start gives advice for the cause: %s',
   ([, error, remedy, namesFirewall]) => {
     const { remedies, nextStep } = notServingError(member, error, { kind: 'replaceAuthority' }).failure;
     expect(remedies?.map(({ kind }) => kind)).toEqual([remedy]);

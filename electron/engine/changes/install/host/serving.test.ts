@@ -27,7 +27,7 @@ it('the wait for a quorum ends once enough nodes currently follow one leader', a
   expect(await quorumOf({ voters: 3, change: { 3: stale } }, 2)).toBe('node-1 is the leader');
 });
 
-it('the wait for a quorum does not end on stale samples, without the required node, or without a leader', async () => {
+it('the wait for a quorum does not end on stale status reports, without the node that the caller requires, or without a leader', async () => {
   const most = await quorumOf({ voters: 3, change: { 2: stale, 3: stale } });
   expect(most).toContain('node-1 follows node-1 and reaches 2 of 2 peers; node-2 does not respond');
   expect(await quorumOf({ voters: 3, change: { 3: stale } }, 3)).toContain('node-3 does not respond');

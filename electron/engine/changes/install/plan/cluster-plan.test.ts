@@ -80,7 +80,7 @@ const plan = (hosts: PlannedHost[], changed: Partial<ClusterPlanInput> = {}) =>
 
 const having = (changed: Partial<typeof gathered>) => ({ gathered: { ...gathered, ...changed } });
 
-describe('the plan of a cluster', () => {
+describe('the installation plan for a new cluster', () => {
   it('lists the members, their ports and everything that is installed', () => {
     const planned = plan([host(1), host(2), host(3)]);
     expect(planned).toMatchObject({ refusals: [], warnings: [] });
@@ -120,7 +120,7 @@ describe('the plan of a cluster', () => {
     expect(plan([host(1), host(2, changed), host(3)]).refusals).toEqual([expect.stringMatching(reason)]);
   });
 
-  it('allows a privileged port in the system installation mode', () => {
+  it('allows a privileged port if the nodes are installed system-wide', () => {
     const planned = plan([host(1, { peerPort: 80 })], { place: 'system' });
     expect(planned.refusals.filter((one) => one.includes('port 80'))).toEqual([]);
   });
@@ -153,12 +153,12 @@ describe('the plan of a cluster', () => {
   });
 });
 
-describe("a cluster plan's check that nodes keep running", () => {
+describe("the check before a cluster's installation that its nodes will keep running", () => {
   const withFirst = (changed: Partial<typeof gathered>, place: 'home' | 'system' = 'home') =>
     plan([host(1, { gathered: { ...gathered, ...changed } }), host(2), host(3)], { place });
   const killed = { life: { lingering: 'off', isKilledAtLogout: true } } as const;
 
-  it('refuses a home installation whose processes end at logout, unless lingering can be enabled', () => {
+  it('refuses an installation in a home directory whose processes end at logout, unless systemd lingering can be enabled', () => {
     expect(withFirst(killed).refusals).toEqual([
       expect.stringMatching(/^alpha-1: .*KillUserProcesses.*enable-linger ops/),
     ]);

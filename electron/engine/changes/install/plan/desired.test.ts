@@ -12,7 +12,7 @@ const newcomer = { joined: { contacts: [before] }, members: [before] };
 describe.each([
   ['founder', founder],
   ['newcomer', newcomer],
-])('the configuration file of a %s that names a member with a new address', (_, kind) => {
+])("the configuration file of a %s node that lists another member's changed address", (_, kind) => {
   const path = placeOf('home').node(nodeId).config;
   const planned = (nodeIds: string[], change: Partial<DesiredStateInput> = {}, damage = '') => {
     const host = new HostUnderTest();

@@ -82,19 +82,19 @@ test.for<[string, Partial<HostFitnessInput>, ...string[]]>([
   ["another cluster's port", { memberPorts: [{ port: 2380, cluster: 'old' }] }, 'port 2380 pass portInUse'],
   ['a low port', { ports: [1023, 1024] }, 'port 1023 warn portInUse'],
   ['a low port for root', { ports: [80, 81], ...system({ privilege: 'root' }) }],
-])('only the expected checks warn, fail or refuse for %s', ([, changed, ...expected]) => {
+])('only the expected pre-install host checks object to %s', ([, changed, ...expected]) => {
   const notable = judged(changed).filter(({ verdict, refusal }) => verdict !== 'pass' || refusal !== undefined);
   expect(notable.map(({ check, verdict, refusal = '' }) => `${check} ${verdict} ${refusal}`.trim())).toEqual(expected);
 });
 
-test('findings that prevent the node refuse the plan, and other failed checks only warn', () => {
+test('a host problem that would keep a node from running refuses the installation, and other failed host checks only warn', () => {
   expect(objectionsToHost('db1', judged(home({ type: 'tmpfs', freeBytes: 64 * MIB, freeInodes: 5 })))).toMatchObject({
     refusals: [{ text: expect.stringMatching(/^db1: \/home\/ops has 64 MiB free; 512 MiB are needed\. Free space/) }],
     warnings: [{ text: 'db1: tmpfs at /: in memory, lost at a reboot. Choose a directory on a disk.' }],
   });
 });
 
-test('a listener on another IP address is no port conflict, but a wildcard is, or any listener for a host name', () => {
+test('before an installation, a listener on another IP address is no port conflict, but a wildcard one is, as is any if the node uses a host name', () => {
   expect(listenerOverlaps('127.0.0.1', '192.0.2.1')).toBe(false);
   expect(listenerOverlaps('::', '192.0.2.1')).toBe(true);
   expect(listenerOverlaps('127.0.0.1', 'db1.example')).toBe(true);

@@ -29,7 +29,7 @@ function gone(
   };
 }
 
-describe.each(places)('a host plan in the %s installation mode', (place) => {
+describe.each(places)('the plan for one host in the %s installation mode', (place) => {
   it.each(dataFolders)(
     'installs everything on an empty host, and then has no steps left (data in %s)',
     (dataFolder) => {
@@ -72,7 +72,7 @@ describe.each(places)('a host plan in the %s installation mode', (place) => {
     }
   });
 
-  it('removes what a move has left in its source and target directories', () => {
+  it("removes what moving a node's data has left in its source and target directories", () => {
     const host = new HostUnderTest();
     host.carryOut(planHost(desired(place, { dataFolder: '/srv/old' }), host));
     const left = [`/srv/old/synod/${nodeId}/data.moved`, `/srv/new/synod/${nodeId}/data.part`];
@@ -83,7 +83,7 @@ describe.each(places)('a host plan in the %s installation mode', (place) => {
     expect([...host.entries.keys()].filter((path) => path.includes('synod'))).toEqual([]);
   });
 
-  it('gives a running node a new supervisor, and restarts it only if its files change', () => {
+  it('gives a running node a new supervisor process, and restarts the node only if its files change', () => {
     const host = new HostUnderTest();
     host.carryOut(planHost(desired(place), host));
     for (const [name, service] of parseObservedHost(`s\t${nodeId}\torphan\tno\t1000`, 'ops').services)
@@ -166,7 +166,7 @@ function clusterOf() {
   };
 }
 
-it('undoing a host plan restores only links and non-secret files to their previous state', () => {
+it('undoing the installation steps on a host restores only symbolic links and non-secret files to their previous state', () => {
   const host = new HostUnderTest();
   host.carryOut(planHost(desired('system'), host));
   const before = desired('system');
@@ -185,7 +185,7 @@ it('undoing a host plan restores only links and non-secret files to their previo
   expect(left.every(({ resource }) => resource.kind === 'file' && resource.secret)).toBe(true);
 });
 
-describe('the hash of a plan', () => {
+describe('the hash of an installation plan', () => {
   const planned = (host: HostUnderTest) => {
     const wanted = desired('system');
     return storedHostPlanOf(
@@ -214,7 +214,7 @@ describe('the hash of a plan', () => {
   });
 });
 
-it("a step's target is the resource that it changes", () => {
+it('an installation step is labelled with the resource that it changes, such as a Unix user', () => {
   const steps = planHost(desired('system'), new HostUnderTest());
   expect(targetOfStep(steps[0] ?? fail())).toBe('user synod');
 });
@@ -241,7 +241,7 @@ describe('starting a node at boot', () => {
     expect(ofBoot(planHost(desired('home', loginWith(life)), new HostUnderTest()))).toEqual(targets);
   });
 
-  it('is added to a running node with cron, which needs no restart, or else with lingering', () => {
+  it('is added to a running node with cron, which needs no restart, or else with systemd lingering', () => {
     const host = new HostUnderTest();
     host.carryOut(planHost(desired('home'), host));
     const plan = (life: Partial<LoginLifetime>) =>
@@ -255,8 +255,8 @@ describe('starting a node at boot', () => {
   });
 });
 
-describe('the system installation mode', () => {
-  it('has an override for needrestart only where that is installed, without a restart, until the node is removed', () => {
+describe('a system-wide installation of a node', () => {
+  it('adds a needrestart override only on hosts that have needrestart, without restarting the node, and removes it with the node', () => {
     const host = new HostUnderTest();
     const overrides = () => [...host.entries.keys()].filter((path) => path.startsWith('/etc/needrestart/conf.d/'));
     host.carryOut(planHost(desired('system'), host));

@@ -37,7 +37,7 @@ test.for<[string, Partial<MetricsPortInput>, string]>([
   expect(problem?.found ?? 'accepted').toContain(expected);
 });
 
-test.for(['firewalld', 'ufw', 'nftables'])('the advice for %s names the port, unless it is on loopback', (firewall) => {
+test.for(['firewalld', 'ufw', 'nftables'])('firewall advice for %s names a non-loopback metrics port', (firewall) => {
   const hints = (cluster: typeof onLoopback) =>
     firewallHints([firewall], { cluster, member, members: [member] }).join();
   expect(hints(clusterWith({ port: 2381 }))).toContain('2381');

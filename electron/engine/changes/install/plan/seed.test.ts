@@ -6,7 +6,7 @@ import { desired, desiredInput, HostUnderTest, nodeId, placeOf } from './host-un
 
 const seed: SeedFile = { slot: 12, sha256: 'c'.repeat(64), bytes: 1000, revisionBump: 0, isPlanted: false };
 
-it('a plan keeps an initial snapshot that an earlier release uploaded as root, if the node can read it', () => {
+it("an installation keeps a restore's initial snapshot that an earlier release uploaded as root, if the node can read it", () => {
   const [host, resources, path] = [
     new HostUnderTest(),
     desired('system', { seed }),

@@ -12,6 +12,6 @@ it.for([
   ['another value was edited on the host', JSON.stringify({ ...timeouts, heartbeatMs: 70 }), false],
   ['the changed setting was edited on the host', JSON.stringify({ ...timeouts, backupEveryMs: 120_000 }), false],
   ['the file on the host is damaged', '{', false],
-] as const)('a step is shown as a setting only if nothing else in the file differs: %s', ([, onHost, expected]) => {
+] as const)('a config file edit is shown as a settings change only if no more differs: %s', ([, onHost, expected]) => {
   expect(isSettingsStep(step as HostStep, { contents: new Map([[path, onHost]]) }, cluster)).toBe(expected);
 });

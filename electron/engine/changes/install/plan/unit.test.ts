@@ -15,7 +15,7 @@ function settings(text: string, name: string): string[] {
   return text.split('\n').flatMap((line) => (line.startsWith(`${name}=`) ? [line.slice(name.length + 1)] : []));
 }
 
-it('the systemd unit starts the node through its runtime and release links', () => {
+it('the systemd unit starts the node through the symbolic links to its Node.js runtime and its release', () => {
   const dir = `/opt/synod/nodes/${nodeId}`;
   const command = `${dir}/runtime/node ${dir}/release/synod-node.cjs run --config /etc/synod/nodes/${nodeId}/config.json`;
   expect(settings(nodeUnitText(systemNode()), 'ExecStart')).toEqual([command]);

@@ -37,42 +37,42 @@ const begun = (hasServed: boolean) =>
     beginnings: [{ hasServed } as GenerationStart],
   }) satisfies Partial<StoredCluster>;
 
-it('an apply refuses to reinstall a majority of wiped hosts, also after a failed change', () => {
+it("applying a cluster's plan refuses to reinstall a majority of wiped hosts, also after a failed operation", () => {
   for (const letters of ['dee', '?ee', 'eee', 'e']) expect(remedies(letters)).toEqual(['recoverCluster']);
   expect(remedies('dee', { lifecycle: 'incomplete' })).toEqual(['recoverCluster']);
   expect(remedies('?ee', { lifecycle: 'incomplete' })).toEqual(['recoverCluster']);
 });
 
-it('an apply refuses to reinstall a wiped founding member, even if the later members have their data', () => {
+it("applying a cluster's plan refuses to reinstall a wiped founding member, even if the later members have their data", () => {
   expect(remedies('ejj', { founders: [1] })).toEqual(['replaceNode']);
 });
 
-it('an apply refuses to reinstall a single wiped host, so that hosts cannot be wiped one after another', () => {
+it("applying a cluster's plan refuses to reinstall a single wiped host, so that hosts cannot be wiped one after another", () => {
   for (const letters of ['dde', 'd?e', 'die']) expect(remedies(letters)).toEqual(['replaceNode']);
   expect(remedies('mde', { lifecycle: 'incomplete' })).toEqual(['replaceNode']);
   expect(remedies('dde', { lifecycle: 'incomplete', wasProvisioned: true })).toEqual(['replaceNode']);
   expect(remedies('de')).toEqual(['recoverCluster']);
 });
 
-it('an apply installs on empty hosts while the creation of the cluster is unfinished', () => {
+it("applying a cluster's plan installs nodes on empty hosts while the creation of the cluster is unfinished", () => {
   for (const letters of ['dde', 'med']) expect(remedies(letters, { lifecycle: 'incomplete' })).toBeNull();
   expect(remedies('iee', { lifecycle: 'incomplete' })).toBeNull();
 });
 
-it('an apply refuses empty hosts during an unfinished creation if a peer has met the node of one of them', () => {
+it("resuming a cluster's creation refuses empty hosts if a peer has already been in contact with the node of one of them", () => {
   expect(remedies('mdeed', { lifecycle: 'incomplete' })).toEqual(['replaceNode', 'replaceNode']);
 });
 
-it('an apply installs on the empty host of a joining node, and on those of a half-finished creation', () => {
+it("applying a cluster's plan installs on the empty host of a joining node, and on those of a half-created cluster", () => {
   expect(remedies('dddn')).toBeNull();
   expect(remedies('ddee', { lifecycle: 'incomplete' })).toBeNull();
 });
 
-it('an apply refuses to reinstall a wiped node that joined later, once a peer has met it', () => {
+it("applying a cluster's plan refuses to reinstall a wiped node that joined later, once a peer has been in contact with it", () => {
   expect(remedies('mdn')).toEqual(['replaceNode']);
 });
 
-it('an apply continues a restore on hosts that were empty before it, but not on a majority wiped since', () => {
+it("applying a cluster's plan continues a restore on hosts that were empty before it, but not on a majority wiped since", () => {
   for (const letters of ['sss', 'dss', 'dde']) expect(remedies(letters, begun(false))).toBeNull();
   for (const letters of ['dee', '?ee']) expect(remedies(letters, begun(false))).toEqual(['recoverCluster']);
   expect(remedies('dss', begun(true))).toEqual(['recoverCluster']);

@@ -11,12 +11,12 @@ function trusted(signer: string, ...files: string[]): string[] {
   return trustedAuthorities(found as unknown as HostScanResult[], clusterId, signer);
 }
 
-it('an adoption trusts a CA only if at least half of the nodes trust it', () => {
+it('an admin console that takes over an existing cluster trusts a CA only if at least half of the nodes trust it', () => {
   expect(trusted(old, old, old + next, old + next)).toEqual([old, next]);
   expect(trusted(old, old + next, old, old)).toEqual([old]);
   expect(trusted(old, old + next, old)).toEqual([old]);
 });
 
-it('an adoption lists the newest CA last', () => {
+it('an admin console that takes over an existing cluster lists the newest CA last', () => {
   expect(trusted(next, next, old + next, old + next)).toEqual([old, next]);
 });

@@ -6,7 +6,7 @@ import { AuditLog } from '../../../state/audit/audit.ts';
 import type { ApplyContext } from '../../install/host/context.ts';
 import { AuditLogReplicator } from './audit-copies.ts';
 
-it('an audit log read that a host has answered reports no gap, even if a later read gets no answer', async () => {
+it('fetching the audit log from the hosts reports nothing missing once a host has answered, even if a later fetch gets no answer', async () => {
   const store = storeWithCluster(() => NOW);
   const reads: PromiseWithResolvers<unknown>[] = [];
   const read = () => {

@@ -49,7 +49,7 @@ afterEach(() => vi.useRealTimers());
 
 const secondsLeft = (name: string) => ((lockedUntilMs.get(name) ?? 0) - Date.now()) / 1000;
 
-it('a lock is renewed while another host is slow to grant its lock', async () => {
+it('an admin operation renews its lock on one host while another host is slow to grant the lock', async () => {
   hanging.add('db3');
   const taking = locks.take(hosts);
   await vi.advanceTimersByTimeAsync((TTL_SECONDS - 1) * 1000);
@@ -58,14 +58,14 @@ it('a lock is renewed while another host is slow to grant its lock', async () =>
   expect((await taking).said).toHaveLength(3);
 });
 
-it('a lock is renewed on the other hosts while one host hangs', async () => {
+it('an admin operation renews its lock on the other hosts while one host hangs', async () => {
   await locks.take(hosts);
   hanging.add('db2');
   await vi.advanceTimersByTimeAsync(TTL_SECONDS * 1.2 * 1000);
   expect(['db1', 'db3'].map(secondsLeft).every((left) => left > TTL_SECONDS / 2)).toBe(true);
 });
 
-it('a lock is no longer renewed once it is released', async () => {
+it('an admin operation no longer renews its lock on the hosts once it has released it', async () => {
   await locks.take(hosts);
   await locks.release();
   await vi.advanceTimersByTimeAsync(TTL_SECONDS * 1000);

@@ -30,7 +30,7 @@ import { lockFileLines, parseOperationLockOwner } from './lock-file.ts';
 
 const run = promisify(execFile);
 
-describe.skipIf(process.platform !== 'linux')('the operation lock and the cluster record on a host', () => {
+describe.skipIf(process.platform !== 'linux')('the admin lock and cluster state file on a host', () => {
   let home: string;
   beforeEach(() => {
     home = mkdtempSync(join(tmpdir(), 'sy-lock-'));
@@ -102,7 +102,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock and the cluste
     expect(readdirSync(home)).toEqual([]);
   });
 
-  it('the lock goes to another console only after it has expired by the boot clock, and to its own console at once', async () => {
+  it("the lock goes to another admin console only after it has expired by the host's uptime clock, and to its holder again at once", async () => {
     await take('k-1/a', 'o-1');
     expect(await take('k-2/b', 'o-2')).not.toContain('taken');
     expect(await take('k-1/other-computer', 'o-2')).not.toContain('taken');
@@ -134,7 +134,7 @@ describe.skipIf(process.platform !== 'linux')('the operation lock and the cluste
     expect(readdirSync(join(home, 'elsewhere'))).toEqual([]);
   });
 
-  it("only the lock's holder can write the record, and only with a higher sequence number", async () => {
+  it("only the lock's holder can write the cluster state file, and only with a higher sequence number", async () => {
     expect(await put('o-1', 3)).not.toContain('written');
     await take('k-1/a', 'o-1');
     expect(await put('o-2', 3)).not.toContain('written');

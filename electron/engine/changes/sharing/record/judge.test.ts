@@ -71,7 +71,7 @@ function record(sequence: number, operation: Partial<ClusterRecordOperation> = {
   };
 }
 
-describe('the cluster record on the hosts', () => {
+describe('the signed cluster description that admin consoles share through the hosts', () => {
   let authority: KeyPair;
   let other: KeyPair;
   beforeAll(async () => {
@@ -101,7 +101,7 @@ describe('the cluster record on the hosts', () => {
     }
   };
 
-  it('blocks a change if a different one has the same sequence number, unless an adoption dismissed it', () => {
+  it('blocks an operation if a different one has the same sequence number, unless that one was dismissed when the console took over the cluster', () => {
     const [own = '', rival = '', unseen = ''] = ['a', 'b', 'c'].map((who) =>
       signClusterRecord(record(4, { who }), authority),
     );
@@ -145,7 +145,7 @@ describe('the cluster record on the hosts', () => {
     [3, 'clusterRestart', 'failed', 'provisioned'],
     [4, 'clusterRecover', 'failed', 'incomplete'],
   ] as const)(
-    'of format %i gets its progress from the last operation (%s, %s)',
+    'in format %i derives whether the cluster is fully installed from the last operation (%s, %s)',
     ([formatVersion, kind, result, lifecycle]) => {
       const { progress: _, ...rest } = record(3, { kind, result });
       const text = signClusterRecord({ ...rest, formatVersion } as ClusterRecord, authority);
@@ -157,12 +157,12 @@ describe('the cluster record on the hosts', () => {
     },
   );
 
-  it('keeps the progress of a record in format 1', () => {
+  it("keeps the cluster's installation progress if it states one, even in format 1", () => {
     const text = signClusterRecord({ ...record(3), formatVersion: 1 as 3 }, authority);
     expect(verifyClusterRecord(text, [authority.certificate]).record).toEqual(record(3));
   });
 
-  it("is accepted if it is older than the console's, or missing", () => {
+  it("does not block an operation if it is older than the console's own copy, or missing", () => {
     const known = signClusterRecord(record(5), authority);
     const older = signClusterRecord(record(4, { title: 'Apply to orders' }), authority);
     expect(refusal([on('db1', older), on('db2', null), on('db3', known)], judging(known))).toBeNull();
@@ -173,7 +173,7 @@ describe('the cluster record on the hosts', () => {
     expect(areClusterRecordsInSync([on('db1', begun)], judging(begun))).toBe(false);
   });
 
-  it('refuses a console that is behind, also if another console wrote the same number', () => {
+  it('blocks an operation by a console whose copy is older, or has the same sequence number but another author', () => {
     const known = signClusterRecord(record(5), authority);
     const newer = signClusterRecord(record(6, { who: 'else@where' }), authority);
     const twin = signClusterRecord(record(5, { who: 'else@where' }), authority);
@@ -196,7 +196,7 @@ describe('the cluster record on the hosts', () => {
     });
   });
 
-  it('yields a lock error that names the holder, the start, the remaining time and the next step', () => {
+  it("cannot be changed under another console's lock, and the error names the holder, the start, the remaining time and the next step", () => {
     const owner = { who: 'ops@laptop', consoleId: 'k-1', operationId: 'o-1', title: 'Apply to orders', sinceUnixMs: 0 };
     const kept = { lock: 'held', leftSeconds: 42, owner, recordText: null } as const;
     expect(lockedByOtherError({ host: 'db1', kept }, cluster).failure).toMatchObject({

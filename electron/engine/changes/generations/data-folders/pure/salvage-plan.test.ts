@@ -33,7 +33,7 @@ function plan(...disks: SalvagedDisk[]) {
   };
 }
 
-describe('the log that a recovery merges from several disks', () => {
+describe('the Paxos log that a disaster recovery merges from the disks of several nodes', () => {
   it('begins with the newest snapshot, and fills the gaps of one disk from another', () => {
     const damaged = disk(1, '11..14,16..20', { snapshot: { slot: 10, file: '' }, isWhole: false });
     expect(plan(damaged, disk(2, '1..17'))).toMatchObject({
@@ -58,7 +58,7 @@ describe('the log that a recovery merges from several disks', () => {
     expect(plan(first, second)).toMatchObject(expected);
   });
 
-  it("leaves out a deposed leader's entries after a barrier on any disk", () => {
+  it("leaves out a deposed leader's accepted entries that come after a newer leader's takeover marker on any disk", () => {
     const deposed = disk(1, '1..2', { accepted: [{ from: 3, upTo: 9, ballot: 5 }] });
     const barriers = [{ slot: 4, ballot: 7 }];
     const next = disk(2, '1..2', { accepted: [one(4, 7), one(6, 7)], barriers });
@@ -74,7 +74,7 @@ describe('the log that a recovery merges from several disks', () => {
     expect(plan(damaged, disk(2, '1..4', { accepted: [one(5, 9)] }))).toMatchObject({ chosenUpTo: 4, upTo: 10 });
   });
 
-  it('is empty if the log does not reach back to a snapshot', () => {
+  it('is empty if the surviving entries do not connect to any snapshot', () => {
     expect(plan(disk(1, '50..60'))).toMatchObject({ upTo: 0, knownUpTo: 60 });
   });
 
@@ -94,29 +94,29 @@ it.each([
   ['the disk that its peer knows', 'b', 20, true],
   ['a disk that was set up again', 'c', 20, false],
   ['an older copy', 'b', 19, false],
-])('a merged log is complete only if each disk is as its peers knew: %s', (_, incarnation, syncedUpTo, isComplete) => {
+])('a recovered log is complete only if no disk was wiped or rewound: %s', (_, incarnation, syncedUpTo, isComplete) => {
   const witness = disk(1, '1..5', { peerMarks: { 2: { incarnation: 'b', syncedUpTo: 20 } } });
   expect(plan(witness, disk(2, '1..3', { mark: { incarnation, syncedUpTo } })).isComplete).toBe(isComplete);
 });
 
-describe('in a recovery, logs that are known to differ', () => {
+describe('a disaster recovery from nodes whose Paxos logs are known to have diverged', () => {
   const odd = disk(1, '1..9', { differsAt: 4 });
   const unusedIn = ({ unused }: Pick<ReturnType<typeof plan>, 'unused'>) =>
     unused.map((one) => `${one.disk.memberSlot} ${one.why}`);
 
-  it('are merged without the log that differs from the majority, and the result is never complete', () => {
+  it('merges them without the log that differs from the majority, and never reports the result as complete', () => {
     const made = plan(odd, disk(2, '1..5'), disk(3, '1..5'));
     expect(made).toMatchObject({ takes: ['1..5', ''], upTo: 5, isComplete: false });
     expect(unusedIn(made)).toEqual(['1 odd']);
   });
 
-  it('yield the log that differs from the majority only if no other disk has usable data', () => {
+  it('uses the log that differs from the majority only if no other disk has usable data', () => {
     expect(plan(odd, disk(2, '8..12'))).toMatchObject({ takes: ['1..9'], upTo: 9, isComplete: false });
     const seed = disk(0, '', { snapshot: { slot: 2, file: '' } });
     expect(planSalvage([odd, seed], configurationOf([1, 2, 3]), { seedSlot: 2 }).upTo).toBe(9);
   });
 
-  it('are undecided without a majority, until one side is left out', () => {
+  it('does not choose between two logs if neither has a majority, until the operator excludes one of them', () => {
     const sides = [disk(1, '1..9'), disk(2, '1..5', { differsFrom: [1] })];
     const without = (...slots: number[]) => planSalvage(sides, configurationOf([1, 2, 3]), { without: slots });
     expect([unusedIn(without()), unusedIn(without(1, 2))]).toEqual([['2 undecided'], ['2 undecided']]);

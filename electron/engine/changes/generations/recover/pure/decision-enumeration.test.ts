@@ -262,7 +262,7 @@ function describeDisk({ name, snapshot, entries, chosenUpTo }: Contents): string
   return `${name} has the snapshot [${snapshot?.join() ?? ''}] and [${records.join(', ')}], chosen up to ${chosenUpTo}`;
 }
 
-describe('every small recovery keeps each acknowledged write that it reads, or names it as dropped', () => {
+describe('for every small write history, a disaster recovery keeps each acknowledged write that it finds on a disk, or reports it as dropped', () => {
   it.each(Object.entries(SEARCHES))('with %s', (_, bounds) => {
     const tally: Tally = { runs: 0, dropping: 0, faults: [] };
     for (const { disks, chosen } of historiesWithin(bounds)) {

@@ -37,7 +37,7 @@ it.for<[string, Partial<SalvageSurvey>, object | null]>([
   ],
   ['a log that ends before the snapshot', { chosen: [range(1, 49)] }, all],
   ['the same slots of another generation', { ...ahead.survey, generationId: 'c-aaaaaaaa/2/5' }, all],
-])('a recovery stages only the missing values on a host that has %s', ([, own, lacking]) => {
+])('a disaster recovery uploads only missing log entries to a host that has %s', ([, own, lacking]) => {
   const plan = planSalvage([ahead], firstConfiguration([member]));
   expect(partsNotHeld(plan, [diskWith(own)])).toEqual(lacking === null ? [] : [{ disk: ahead, ...lacking }]);
 });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { FailureError, failureOf } from '../../../../state/failures/failure.ts';
 import { withRehearsalAdvice } from './refusals.ts';
 
-it('a failed rehearsal advises a new backup, not a restore of an older revision', () => {
+it('a failed trial restore advises taking a new backup, not restoring an older revision', () => {
   const facts = { kind: 'badPiece', message: 'A segment is damaged.', nextStep: 'Choose a restorable point.' } as const;
   const refusal = new FailureError({ ...facts, remedies: [{ kind: 'restoreRevision', revision: 3 }] });
   const { message, nextStep, remedies = [] } = failureOf(withRehearsalAdvice(refusal));

@@ -44,6 +44,6 @@ it.each([
   ['iptables: a chain that drops', saved('-A INPUT -s 192.0.2.1/32 -j other'), 'partly'],
   ['rules that are cut', nft('', 'drop').slice(0, 200), null],
   ['nothing that could be read', '', null],
-])("the firewall's input rules get the expected judgement for %s", (_what, text, judgement) => {
+])('the host check tells if firewall input rules block ports, given %s', (_what, text, judgement) => {
   expect(judgeFirewallInputRules(text.split('\n'))).toBe(judgement);
 });

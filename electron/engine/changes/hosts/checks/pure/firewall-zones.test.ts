@@ -70,7 +70,7 @@ test.for<[string, string, string]>([
   expect(`${verdict}: ${found}`).toBe(expected);
 });
 
-test("the fix opens the ports in the interface's zone, and is not offered against a denial", () => {
+test("the fix for ports that firewalld blocks opens them in the interface's zone, and is not offered if a rule explicitly drops them", () => {
   expect(judged(standard() + zone('internal (active)', '  interfaces: eth1')).fix?.commands[0]).toContain(
     '--zone=internal --permanent --add-port=2380/tcp',
   );

@@ -94,7 +94,7 @@ describe('the disk checks of a host', () => {
     expect(verdictsOf(disk({ isRotational: true, disk: 'sda', model: 'QEMU HARDDISK' }))).toEqual({});
   });
 
-  it('warn or fail if syncs are slow compared with the timeouts', () => {
+  it("warn or fail if fsync is slow compared with the cluster's timeouts", () => {
     expect(diskSyncLimitsMs(limits)).toEqual({ good: 25, bearable: 100 });
     const of = (p99Ms: number) => verdictsOf(hostDiskChecks(good, { p50Ms: 1, p99Ms, count: 95 }, limits));
     expect([of(25), of(26), of(101)]).toEqual([{}, { 'disk sync': 'warn' }, { 'disk sync': 'fail' }]);
@@ -115,10 +115,10 @@ describe('the disk checks of a host', () => {
   });
 });
 
-describe('the system check of a host', () => {
+describe('the operating system check of a host', () => {
   it('passes for a good system', () => expect(verdictsOf(system({}))).toEqual({}));
 
-  it('offers a fix, with its commands, for each finding that has one', () => {
+  it('offers a fix, with its commands, for each detected problem that has one', () => {
     const items = system({
       swapBytes: GIB,
       hugePages: 'always',
@@ -167,7 +167,7 @@ describe('the clock check of a host', () => {
     expect(wrong).toMatchObject({ verdict: 'fail', found: '-10 min from the median of 3 hosts' });
   });
 
-  it("compares with this computer's clock if there are only two hosts", () => {
+  it("compares with the admin console's clock if there are only two hosts", () => {
     const median = medianClockOffset([600_000, 0]);
     expect(hostClockChecks({ ...median, offsetMs: 600_000 }, good)[0]).toMatchObject({ verdict: 'fail' });
   });
@@ -182,7 +182,7 @@ describe('the clock check of a host', () => {
   });
 });
 
-describe('the check of a link between hosts', () => {
+describe('the connectivity check between two hosts', () => {
   const link = { fromHostId: 'h-a', toHostId: 'h-b', port: 2380, why: null };
   const call = (
     state: 'open' | 'other' | 'refused' | 'timeout' | 'reset' | 'unresolved',
@@ -194,7 +194,7 @@ describe('the check of a link between hosts', () => {
     roundTripMs,
   });
 
-  it('distinguishes open, slow, dropped, rejected and translated connections', () => {
+  it('distinguishes open, slow, dropped, rejected and NAT-translated connections', () => {
     const of = (one: ReturnType<typeof call>) => linkCheck({ ...link, listener: 'listening', call: one });
     expect(of(call('open', [0.3, 0.2, 9]))).toMatchObject({ verdict: 'pass', roundTripMs: 0.3 });
     expect(of(call('open', [80, 81, 82]))).toMatchObject({ verdict: 'warn', roundTripMs: 81 });
@@ -215,7 +215,7 @@ describe('the check of a link between hosts', () => {
     expect(linkCheck({ ...named, call: call('unresolved') }).found).toContain('name cannot be resolved');
   });
 
-  it('warns of a slow link to a running node, unless the heartbeat allows for it', () => {
+  it('warns of a slow connection to a running node, unless the heartbeat interval allows for it', () => {
     const slow = { ...link, listener: 'taken', why: 'Address already in use', call: call('other', [400]) } as const;
     expect(linkCheck(slow)).toMatchObject({ verdict: 'warn', nextStep: expect.stringContaining('heartbeat') });
     expect(linkCheck({ ...slow, heartbeatMs: 410 })).toMatchObject({ verdict: 'pass' });

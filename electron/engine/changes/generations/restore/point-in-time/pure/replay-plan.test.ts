@@ -69,7 +69,7 @@ test.for<[RestoreTarget, unknown[]]>([
   [time(9), ['newGeneration', 70, 1030]],
   [revision(1041), ['afterLast', 1040, undefined]],
   [time(12), ['afterLast', 1040, undefined]],
-])('the replay plan for the target %j is %j', ([target, expected]) => {
+])('a point-in-time restore to %j uses the backup and log segments %j', ([target, expected]) => {
   expect(route(target)).toEqual(expected);
 });
 
@@ -97,21 +97,21 @@ test.for<[RestoreTarget, unknown[]]>([
   [revision(35), ['backup at 2.5', 30, 40]],
   [time(3.5), ['backup at 2.5', 30, 40]],
   [time(5), ['backup at 1', 20, 33]],
-])('after a fork, the replay plan for the target %j is %j', ([target, expected]) => {
+])('after the history has forked, a point-in-time restore to %j replays %j', ([target, expected]) => {
   expect(route(target, forkedStore({ isShared: true }))).toEqual(expected);
 });
 
-test('a revision that the current history has not archived is not taken from a discarded one', () => {
+test('a point-in-time restore does not take a revision that the current timeline has not archived from a timeline that was discarded', () => {
   expect(route(revision(26), forkedStore({ isShared: false }))).toEqual(['discarded', undefined, 28]);
 });
 
-test('a replay plan falls back from a damaged backup to an older one, as far as archived segments reach', () => {
+test('a point-in-time restore falls back from a damaged backup to an older one, as far as the archived log segments reach', () => {
   const usable = { ...store, backups: store.backups.slice(0, 1) };
   expect(route(revision(35), store, usable)).toEqual(['backup at 1', 20, 30, 40]);
   expect(route(revision(65), store, usable)).toEqual(['logMissing', 40, undefined]);
 });
 
-test('a restore to the latest point is refused if the last segment is damaged, instead of ending earlier', () => {
+test('a restore to the latest point in time is refused if the last archived log segment is damaged, instead of ending earlier', () => {
   expect(route(latest, store, { ...store, pieces: store.pieces.slice(0, -1) })).toEqual([
     'logMissing',
     1030,
@@ -119,7 +119,7 @@ test('a restore to the latest point is refused if the last segment is damaged, i
   ]);
 });
 
-test('a replay plan prefers the recovered generation to the lost majority that kept writing beside it', () => {
+test('after a split brain, a point-in-time restore follows the recovered cluster, not the lost majority that kept writing beside it', () => {
   const both = { ...store, pieces: [...store.pieces, segment(12, [71, 80])] };
   expect([route(time(10.5), both), route(latest, both)]).toEqual([
     ['backup at 10', 40],
@@ -127,7 +127,7 @@ test('a replay plan prefers the recovered generation to the lost majority that k
   ]);
 });
 
-test('a restore to the latest point ignores a generation that was abandoned', () => {
+test('a restore to the latest point in time ignores the timeline of an earlier restore that was abandoned', () => {
   const abandoned = { ...store, pieces: [...store.pieces.slice(0, -1), segment(12, [71, 80])] };
   expect(route(latest, abandoned)).toEqual(['backup at 6', 70, 80]);
 });
@@ -141,7 +141,7 @@ test('a backup from an earlier release can be restored only to its own revision'
   ]);
 });
 
-test('a backup that is dated in the future neither cuts short the replay to a time nor hides a gap', () => {
+test('a backup that is dated in the future neither cuts short a point-in-time restore nor hides a gap in the archived log', () => {
   const backups = [backup(1, 10), backup(70, 15)];
   const pieces = [segment(2, [11, 20]), segment(20, [21, 30]), segment(50, [31, 40])];
   expect(route(time(45), { backups, pieces })).toEqual(['backup at 1', 20, 30, 40]);

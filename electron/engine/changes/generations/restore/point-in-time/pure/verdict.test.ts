@@ -32,12 +32,12 @@ it.each<[string, Partial<RehearsalEvidence>, Partial<RehearsalClusterFacts>, str
   ['segments on one host', { seen: [{ ...host, segments: [] }, host] }, {}, ['notShared']],
   ['different backups on each host', { seen: [host, { ...host, backups: ['c'] }] }, {}, ['notShared']],
   ['a segment that has just arrived', { seen: [host, { ...host, segments: ['s', 't'] }] }, {}, []],
-])('a rehearsal reports exactly the expected problems for %s', (_, evidence, facts, kinds) => {
+])('a trial restore reports exactly the expected problems for %s', (_, evidence, facts, kinds) => {
   const { problems } = rehearsalVerdictOf({ ...usual, ...evidence, cluster: { ...cluster, ...facts } });
   expect(problems.map(({ kind }) => kind)).toEqual(kinds);
 });
 
-it('a rehearsal notes that it made no comparison if the console does not know the cluster', () => {
+it('a trial restore notes that it did not compare the backup with the live cluster if the admin console does not know that cluster', () => {
   expect(rehearsalVerdictOf({ ...usual, ...old, cluster: null })).toEqual({
     problems: [],
     notes: [expect.stringContaining('not compared')],
