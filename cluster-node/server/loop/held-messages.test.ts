@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type DeferredMessage, DeferredMessages } from './held-messages.ts';
 
-test('each deferred acceptance is sent once, when its own record is durable, and replaces no other', () => {
+test("each Paxos 'accepted' reply is held until its own log record is on disk, is then sent once, and replaces no other held reply", () => {
   const held = new DeferredMessages();
   const votes = [1, 2, 3].map(
     (record): DeferredMessage => ({

@@ -12,7 +12,7 @@ function started(unsyncedBytes = 0) {
 test.for([
   { code: 'ENOSPC', kind: 'diskFull', isFull: true },
   { code: 'EMFILE', kind: 'outOfDescriptors', isFull: false },
-])('a log that is stalled by $code raises the alarm $kind until it resumes', ({ code, kind, isFull }) => {
+])('$code on a log write raises the alarm $kind until the log resumes', ({ code, kind, isFull }) => {
   const { alarms, disk } = started();
   expect(disk.isFull).toBe(false);
   disk.onStalled(true, Object.assign(new Error(code), { code }));
@@ -21,6 +21,6 @@ test.for([
   expect([disk.isFull, alarms.list()]).toEqual([false, []]);
 });
 
-test('more than 64 MiB of unsynced records are a backlog', () => {
+test("a node's log disk counts as backlogged once more than 64 MiB of log records wait for an fsync", () => {
   expect([2 ** 26, 2 ** 26 + 1].map((bytes) => started(bytes).disk.isBacklogged)).toEqual([false, true]);
 });

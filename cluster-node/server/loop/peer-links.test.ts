@@ -62,7 +62,7 @@ function started() {
   return { ...parts, logs, transport, links, peers, meet };
 }
 
-test('a message reaches the core only from a peer whose log is admitted, and only with a plausible ballot', () => {
+test("a peer's message reaches the Paxos core only if the comparison of their logs admits it, and its ballot is not absurdly high", () => {
   const { peers, logs, submit } = started();
   logs.admits.mockReturnValueOnce(false);
   peers.onMessage(3, accept);
@@ -71,7 +71,7 @@ test('a message reaches the core only from a peer whose log is admitted, and onl
   expect(submit.mock.calls).toEqual([[{ kind: 'message', from: 2, message: accept }]]);
 });
 
-test('entries from peers are dropped while the disk or the state machine has a backlog', () => {
+test('a node drops Paxos accept messages from peers while its log disk or its state machine has a backlog', () => {
   const { peers, logDisk, isLoopBacklogged, submit } = started();
   isLoopBacklogged.mockReturnValueOnce(true);
   peers.onMessage(2, accept);
@@ -80,7 +80,7 @@ test('entries from peers are dropped while the disk or the state machine has a b
   expect(submit).not.toHaveBeenCalled();
 });
 
-test('a member that has lost its disk, or the end of its log, is refused', () => {
+test('a node refuses the connection of a member that has lost its disk, or the end of its log', () => {
   const { peers, disks, meet } = started();
   expect([meet(2), peers.flawOfLog(2, 5)]).toEqual([null, null]);
   disks.meet.mockReturnValue('another disk');
@@ -88,7 +88,7 @@ test('a member that has lost its disk, or the end of its log, is refused', () =>
   expect([meet(2), peers.flawOfLog(2, 4)]).toEqual(['another disk', 'a shorter log']);
 });
 
-test('a peer that negotiates no protocol is refused until it is upgraded', () => {
+test('a node refuses a peer that shares no protocol version with it, and raises an alarm until that member is upgraded', () => {
   const { meet, alarms } = started();
   expect(meet(2, null)).toContain('upgrade it');
   expect(meet(STRANGER, null)).toContain('upgrade it');
@@ -97,14 +97,14 @@ test('a peer that negotiates no protocol is refused until it is upgraded', () =>
   expect(alarms.list()).toEqual([]);
 });
 
-test('the release of a member is unknown until it has connected', () => {
+test("a node does not know a member's software release until that member has connected", () => {
   const { links, meet } = started();
   meet(2, 10);
   expect([1, 2, 3].map((member) => links.releaseOf(member))).toEqual([OWN_PEER_RELEASE, 10, null]);
   expect([1, 2, 3].map((member) => links.isConnected(member))).toEqual([true, true, false]);
 });
 
-test('every new connection begins a comparison of the logs', () => {
+test("every new peer connection, inbound or outbound, starts a comparison of the two nodes' log checksums", () => {
   const { peers, check, submit, meet } = started();
   meet(2);
   peers.onLink(2, true);
@@ -114,7 +114,7 @@ test('every new connection begins a comparison of the logs', () => {
   expect(submit.mock.calls).toEqual([true, false].map((up) => [{ kind: 'link', member: 2, up }]));
 });
 
-test("a non-member's log report is accepted, but its digests and other calls are ignored", () => {
+test("a node accepts a non-member's log checksum, but ignores its snapshot digests and its other calls", () => {
   const { peers, links, transport, check, logs, onMemberCall } = started();
   const log = { slot: 1, checksum: 2, echo: null, asks: false, servesUnder: null, isOdd: false, outvotes: false };
   for (const from of [2, STRANGER]) {
@@ -131,13 +131,13 @@ test("a non-member's log report is accepted, but its digests and other calls are
   expect(transport.send.mock.calls).toEqual([[2, digest]]);
 });
 
-test("a peer's lease ages are accepted only for slots at which the logs agree", () => {
+test("a node accepts a peer's report of how old etcd leases are only for slots at which their logs agree", () => {
   const { peers, onMemberCall } = started();
   peers.onMemberCall(2, frameOf({ leaseAges: [7, 8].map((slot) => [slot, 900]) }));
   expect(onMemberCall.mock.calls).toEqual([[2, { leaseAges: [[7, 900]] }]]);
 });
 
-test('alerts, local readers and revocations from a member each reach their own handler', () => {
+test("a member's messages about alerts, about its local readers and about revoked certificates each reach their own handler", () => {
   const { peers, onGossip, submit, revocations, onMemberCall } = started();
   for (const frame of [frameOf({ alerts: 'text' }), frameOf({ hasLocalReaders: false }), revoked])
     peers.onMemberCall(2, frame);
@@ -147,7 +147,7 @@ test('alerts, local readers and revocations from a member each reach their own h
   expect(onMemberCall).not.toHaveBeenCalled();
 });
 
-test('a member gets the revoked certificates when it connects, and again when they are due', () => {
+test('a node sends its list of revoked certificates to a member when that member connects, and again when a repeat is due', () => {
   const { links, peers, transport, revocations } = started();
   const call: MemberCall = { unixMs: 5 };
   peers.onLink(2, true);
@@ -161,7 +161,7 @@ test('a member gets the revoked certificates when it connects, and again when th
   expect(transport.send).toHaveBeenCalledWith(2, revoked);
 });
 
-test('a node whose log differs gives nobody its snapshot', () => {
+test("a node whose log has diverged from its peers' logs refuses to send them its snapshot", () => {
   const { peers, logs, serveSnapshot } = started();
   const destroy = vi.fn();
   const socket = { destroy } as unknown as Socket;
@@ -172,7 +172,7 @@ test('a node whose log differs gives nobody its snapshot', () => {
   expect(destroy).toHaveBeenCalledOnce();
 });
 
-test('a recovery counts as overtaken if the former majority returns before the first write', () => {
+test('a cluster recovered from a lost quorum counts as superseded if the lost majority returns before the first write, but not after it', () => {
   const { links, peers, hasServed } = started();
   expect(links.isOvertaken).toBe(false);
   peers.onFormer?.({ nodeId: 'n-aaaaaaaa', clusterId: 'c-aaaaaaaa' } as HelloFrame);
@@ -181,7 +181,7 @@ test('a recovery counts as overtaken if the former majority returns before the f
   expect(links.isOvertaken).toBe(false);
 });
 
-test('a node that has heard the former majority tells its peers, at once and when they connect', () => {
+test('after a recovery from a lost quorum, a node that sees the lost majority return tells its peers, at once and whenever they connect', () => {
   const [told, note] = [started(), frameOf({ formerQuorum: true })];
   const { peers, transport } = started();
   peers.onFormer?.({ nodeId: 'n-aaaaaaaa', clusterId: 'c-aaaaaaaa' } as HelloFrame);
@@ -193,7 +193,7 @@ test('a node that has heard the former majority tells its peers, at once and whe
   expect(told.links.isOvertaken).toBe(true);
 });
 
-test('a new configuration connects to the new members, and clears the alarms of former members', () => {
+test('after a membership change, a node connects to the new members, and clears its alarms about removed members', () => {
   const { links, membership, transport, alarms, disks } = started();
   alarms.raise({ kind: 'peerDisk', memberSlot: 3, text: 'another disk' });
   links.onConfiguration({ ...firstConfiguration([1, 2, 4].map(exampleMember)), configId: 2 }, 30);
@@ -202,7 +202,7 @@ test('a new configuration connects to the new members, and clears the alarms of 
   expect(transport.reach).toHaveBeenCalledWith(expect.arrayContaining([expect.objectContaining({ memberSlot: 4 })]));
 });
 
-test("a member's new address from a client is tried only while that member is disconnected", () => {
+test('when a client reports a new address for a member, a node tries that address only if the member is disconnected', () => {
   const { links, membership, transport } = started();
   const places = [2, 3].map((slot) => ({ ...exampleMember(slot), address: 'moved' }));
   links.expectAt(places);

@@ -26,19 +26,19 @@ function started(heartbeatMs: number) {
   return { node, ticker, pass };
 }
 
-test('an idle node ticks once per heartbeat, and at least every 200 ms', () => {
+test("an idle node runs the Paxos core's timer tick once per heartbeat interval, and at least every 200 ms", () => {
   expect(started(50).pass(150)).toEqual([50, 50, 50]);
   expect(started(1000).pass(400)).toEqual([200, 200]);
 });
 
-test('work for the core triggers a tick at once, and that tick does not count as late', () => {
+test('new work for the Paxos core triggers a timer tick at once, and that tick does not count as event loop lag', () => {
   const { ticker, pass } = started(50);
   pass(30);
   ticker.wakeBy(Number.NEGATIVE_INFINITY);
   expect(pass(51)).toEqual([31, 50]);
 });
 
-test('a tick that runs early replaces the planned one', () => {
+test('a timer tick of the Paxos core that is run early replaces the scheduled tick instead of adding one', () => {
   const { ticker, pass } = started(50);
   pass(44);
   ticker.tickNow();
@@ -46,13 +46,13 @@ test('a tick that runs early replaces the planned one', () => {
   expect(pass(51)).toEqual([45, 50]);
 });
 
-test('the node ticks every 10 ms while work is left', () => {
+test("a node runs the Paxos core's timer tick every 10 ms while work is left", () => {
   const { node, pass } = started(50);
   node.hasWork = true;
   expect(pass(80)).toEqual([50, 10, 10, 10]);
 });
 
-test('after a late tick, ten probes measure the lag, and the core still ticks only when it is due', () => {
+test('after a late timer tick, a node samples its event loop lag every 10 ms for a while, without ticking the Paxos core more often', () => {
   const { node, pass } = started(50);
   node.stalledMs = 40;
   expect(pass(255)).toEqual([50, 10, 10, 50, 50]);

@@ -10,7 +10,7 @@ const prepare = (ballot: number): PeerMessage => ({
   fromSlot: 1,
 });
 
-it('the ballot guard refuses an entry whose ballot is above that of its message', () => {
+it("a node refuses a peer's Paxos message that carries a log entry with a higher ballot than the message itself", () => {
   const guard = new BallotJumpGuard(ballotOf(7, 2));
   const entry = (ballot: number) => ({ slot: 5, ballot, value: new Uint8Array(0), digest: 0 });
   const accept = (...ballots: number[]): PeerMessage => ({
@@ -28,7 +28,7 @@ it('the ballot guard refuses an entry whose ballot is above that of its message'
   );
 });
 
-it('the ballot guard accepts plausible increases, and refuses an absurdly high ballot', () => {
+it("a node accepts plausible ballot increases in its peers' messages, and refuses an absurdly high ballot", () => {
   const guard = new BallotJumpGuard(ballotOf(7, 2));
   expect(guard.flawOf(prepare(ballotOf(8, 1)))).toBeNull();
   expect(guard.flawOf(prepare(ballotOf(1_000_000, 3)))).toBeNull();

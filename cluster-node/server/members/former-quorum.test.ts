@@ -11,7 +11,7 @@ const previous = 'c-00000001/2/1';
 const detectorOf = (generation: Generation) =>
   new FormerQuorumDetector({ clusterId, generation }, { readSync: () => null, write: vi.fn() });
 
-it('the former quorum counts as returned once enough of its nodes connect at the same time', () => {
+it('after a recovery from a lost quorum, the old majority counts as back once enough of its nodes connect at the same time', () => {
   const former = detectorOf({ ...generation, formerQuorum: 2 });
   former.hear({ nodeId: 'n-2', clusterId: previous }, 0);
   former.hear({ nodeId: 'n-2', clusterId: previous }, 1000);
@@ -24,7 +24,7 @@ it('the former quorum counts as returned once enough of its nodes connect at the
   expect(former.hasReturned).toBe(true);
 });
 
-it('the former quorum counts as returned if it is of a generation before two interrupted recoveries', () => {
+it('after two interrupted recoveries from a lost quorum, a majority of the cluster from before both is still detected when it returns', () => {
   const former = detectorOf({ ...generation, formerQuorum: 2, earlierQuorums: [2] });
   former.hear({ nodeId: 'n-1', clusterId: previous }, 0);
   former.hear({ nodeId: 'n-2', clusterId: 'c-00000001' }, 0);
@@ -33,13 +33,13 @@ it('the former quorum counts as returned if it is of a generation before two int
   expect(former.hasReturned).toBe(true);
 });
 
-it('the former quorum never counts as returned after a restore, which has fenced a majority', () => {
+it('after a restore from a backup, which has fenced a majority of the old nodes, old nodes that connect never count as a returned quorum', () => {
   const former = detectorOf(generation);
   for (const nodeId of ['n-2', 'n-3']) former.hear({ nodeId, clusterId: previous }, 0);
   expect(former.hasReturned).toBe(false);
 });
 
-it('a returned former quorum survives a restart, and blocks no new recovery', async ({ onTestFinished }) => {
+it('a node remembers across a restart that the majority lost before a recovery is back, and this blocks no new recovery', async ({ onTestFinished }) => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-former-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const open = (startedAtUnixMs: number, number = generation.number) => {

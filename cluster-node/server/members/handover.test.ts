@@ -27,7 +27,7 @@ function leading() {
   return { handover, submitted, tell, change };
 }
 
-test('a second hand-over is refused and the first goes on to its end', async () => {
+test('a second leadership transfer is refused while one runs, and the first one completes', async () => {
   const { handover, submitted, tell, change } = leading();
   const first = handover.to(2, 10_000);
   expect(handover.underWay).not.toBeNull();
@@ -41,7 +41,7 @@ test('a second hand-over is refused and the first goes on to its end', async () 
   expect(handover.underWay).toBeNull();
 });
 
-test('a hand-over whose target stood for election and failed ends when this node leads again', async () => {
+test('a leadership transfer whose target stood for election and failed ends when the old leader leads again', async () => {
   const { handover, tell } = leading();
   const handingOver = handover.to(2, 10_000);
   tell({ kind: 'steppedDown', ballot: 1025, reason: 'transfer' });
@@ -50,7 +50,7 @@ test('a hand-over whose target stood for election and failed ends when this node
   expect(await handingOver).toEqual({ outcome: 'failed', believedLeader: 1, reason });
 });
 
-test('a hand-over is refused while the core still runs an earlier one whose caller gave up', async () => {
+test('a leadership transfer is refused while the Paxos core still runs an earlier one whose caller gave up', async () => {
   const { handover, tell, change } = leading();
   expect(await handover.to(2, 1)).toMatchObject({ outcome: 'unknown' });
   change({ transferTarget: 2 });
@@ -64,7 +64,7 @@ test('a hand-over is refused while the core still runs an earlier one whose call
   expect(await third).toMatchObject({ outcome: 'failed', reason: 'the target is not connected' });
 });
 
-test('the best next leader is the recently heard voter with the most decided slots', () => {
+test('the best target of a leadership transfer is the recently heard voter with the most decided slots', () => {
   const { members, ...rest } = firstConfiguration([1, 2, 3, 4].map(exampleMember));
   const learner = members.map((member) => (member.memberSlot === 4 ? { ...member, role: 'learner' as const } : member));
   const peer = (member: number, heardMsAgo: number | null, decidedUpTo: number) =>

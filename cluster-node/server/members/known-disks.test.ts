@@ -14,7 +14,7 @@ const never = (error: unknown) => {
   throw error;
 };
 
-it("a peer's known disk is accepted, also after a restart, and another disk is refused", async () => {
+it('a node accepts a peer that returns with the disk it had before, also after a restart, and refuses it with another disk', async () => {
   const first = await KnownPeerDisks.open(dir, never);
   expect(first.meet(2, 'aaaa')).toBeNull();
   expect(first.meet(3, 'bbbb')).toBeNull();
@@ -49,7 +49,7 @@ it("the length of a peer's log is remembered even if this node is killed", async
   expect(next.follow(2, 481)).toMatch(/ends with record 481 and had record 500.*its drive has lost writes/);
 });
 
-it('the disk of a removed member is forgotten', async () => {
+it('a node forgets which data disk a member had once that member is removed', async () => {
   const disks = await KnownPeerDisks.open(dir, never);
   disks.meet(2, 'aaaa');
   disks.keep([1, 3]);
@@ -57,7 +57,7 @@ it('the disk of a removed member is forgotten', async () => {
   await disks.close();
 });
 
-it('a damaged file of known disks is reported, ignored and rebuilt', async () => {
+it("a damaged file of the peers' disk identities is reported, ignored and rebuilt", async () => {
   const disks = await KnownPeerDisks.open(dir, never);
   disks.meet(2, 'aaaa');
   await disks.close();

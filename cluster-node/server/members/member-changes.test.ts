@@ -30,7 +30,7 @@ function outcomeAfter(answer: Pick<Refused, 'refusal' | 'reason'>) {
   }).request(change, 60_000);
 }
 
-it.each(['it may still take effect', 'in other words'])("a refusal's kind counts, not its text: %s", async (reason) => {
+it.each(['it may still take effect', 'in other words'])('member change errors ignore the text: %s', async (reason) => {
   expect(await outcomeAfter({ refusal: 'leadershipLost', reason })).toEqual({ kind: 'unknown' });
   expect(await outcomeAfter({ refusal: 'unsafe', reason })).toEqual({ kind: 'refused', refusal: 'unsafe', reason });
 });

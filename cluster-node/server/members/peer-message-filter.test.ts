@@ -12,7 +12,7 @@ const put = PutRequest.fromPartial({ key: Buffer.from('key'), value: Buffer.from
 const sound = encodeCommand({ request, acknowledgedBelow: 5 }, { kind: 'put', request: put });
 const forward = (value: Uint8Array): ForwardMessage => ({ kind: 'forward', request, value, hops: 0 });
 
-test('a forwarded request is admitted only if every node can apply it', () => {
+test('a client request that a peer forwards to the leader is admitted only if every node can apply it', () => {
   expect(validateForwardedRequest(forward(sound))).toBeNull();
   expect(validateForwardedRequest(forward(new Uint8Array(0)))).toMatch(/0 bytes/);
   expect(validateForwardedRequest(forward(sound.subarray(0, 10)))).toMatch(/10 bytes with format 1/);
@@ -28,7 +28,7 @@ test('a forwarded request is admitted only if every node can apply it', () => {
   expect(validateForwardedRequest(forward(new Uint8Array(MAX_PEER_VALUE_BYTES + 1)))).toMatch(/at most 11010048/);
 });
 
-test('a forwarded value with any flipped bit is either refused or applied deterministically', () => {
+test('a client request that a peer forwards with any flipped bit is either refused or applied deterministically', () => {
   const damagedValues = Array.from({ length: sound.length * 8 }, (_, bit) =>
     Uint8Array.from(sound, (byte, at) => (at === bit >> 3 ? byte ^ (1 << (bit & 7)) : byte)),
   );
@@ -37,7 +37,7 @@ test('a forwarded value with any flipped bit is either refused or applied determ
   for (const value of admitted) expect(hashAfter(value)).toBe(hashAfter(value));
 });
 
-test('a node with a backlog drops forwarded requests, except lease renewals', () => {
+test('a node with a backlog drops the client requests that peers forward to it, except lease renewals', () => {
   const unused = { nameOf: String, eventLog: {} as NodeEventLog, alarms: {} as AlarmRegistry };
   const door = new PeerMessageFilter({ ...unused, promised: 0, isBacklogged: () => true });
   const renewals = [{}, { user: 'alice', stamp: { atUnixMs: 1, author: '' } }].map((more) =>

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { MAX_LEADER_SITE_BACKOFF_MS, LeaderSiteBackoff } from './site-backoff.ts';
 
-it('the wait before a return to the preferred site grows with each setback, until the site has led long', () => {
+it('leadership waits longer to return to the preferred data centre each time it is lost there, until a leader there has lasted long', () => {
   const patience = new LeaderSiteBackoff(300);
   const waitAfter = (ledMs: number) => {
     patience.onLeaderInSite(0);

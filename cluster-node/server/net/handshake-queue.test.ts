@@ -32,7 +32,7 @@ function setUp({ areAdmitted = true } = {}) {
   return { seen, queue, accept, run };
 }
 
-test('the handshake of a connection that arrives alone starts at once', async () => {
+test('the TLS handshake of a connection that arrives alone starts at once, without queueing', async () => {
   const { seen, accept, run } = setUp();
   accept();
   await run(HANDSHAKE_BATCH_INTERVAL.usual);
@@ -40,7 +40,7 @@ test('the handshake of a connection that arrives alone starts at once', async ()
   expect(seen.started).toEqual([0, 1]);
 });
 
-test('a burst of connections is accepted first, and its handshakes start in order, in spaced batches', async () => {
+test('a burst of connections is accepted first, and their TLS handshakes then start in order, in spaced batches', async () => {
   const { seen, accept, run } = setUp();
   expect((await run(100, accept)).filter(Boolean)).toEqual([1, HANDSHAKE_BATCH_SIZE]);
   expect(await run(9)).toEqual([HANDSHAKE_BATCH_SIZE, 0, 0, 0, HANDSHAKE_BATCH_SIZE, 0, 0, 0, HANDSHAKE_BATCH_SIZE]);
@@ -48,7 +48,7 @@ test('a burst of connections is accepted first, and its handshakes start in orde
   expect(seen.started).toEqual(Array.from({ length: 100 }, (_, id) => id));
 });
 
-test('the handshake queue stays bounded while connections keep arriving', async () => {
+test('the queue of waiting TLS handshakes stays bounded while connections keep arriving', async () => {
   const { seen, accept, run } = setUp();
   await run(3 * MAX_QUEUED_HANDSHAKES, accept);
   expect(seen.accepted - seen.started.length).toBeLessThanOrEqual(MAX_QUEUED_HANDSHAKES);
@@ -58,14 +58,14 @@ test.for([
   { about: 'a crowd that waits for seconds is an overload', clients: 200, areAdmitted: true, overloads: 2 },
   { about: 'a burst that is served within a second is no overload', clients: 70, areAdmitted: true, overloads: 0 },
   { about: 'a crowd of connections that are refused is no overload', clients: 200, areAdmitted: false, overloads: 0 },
-])('in the handshake queue, $about', async ({ clients, areAdmitted, overloads }) => {
+])('in the TLS handshake queue, $about', async ({ clients, areAdmitted, overloads }) => {
   const { seen, accept, run } = setUp({ areAdmitted });
   for (let client = 0; client < clients; client++) accept();
   await run(200, () => (seen.nowMs += OVERLOAD.forMs / 40));
   expect([seen.started.length, seen.overloads]).toEqual([clients, overloads]);
 });
 
-test('clearing the handshake queue closes the connections that still wait', async () => {
+test('clearing the queue of TLS handshakes closes the connections that still wait', async () => {
   const { seen, queue, accept, run } = setUp();
   await run(30, accept);
   queue.clear();

@@ -53,7 +53,7 @@ test('a proxy tunnels HTTPS and forwards HTTP, and only the proxy sees the proxy
   await expect(put(`https://127.0.0.2:${port}`, { ca, proxy })).rejects.toMatchObject({ kind: 'wrongName' });
 });
 
-test('a failed request is classified as untrusted, not TLS, silent or proxy unreachable', async () => {
+test('a failed outgoing HTTP request is classified as: certificate untrusted, server not TLS, server silent or proxy unreachable', async () => {
   const silent = await listen(createServer(() => undefined));
   const halting = await listen(createServer((_, response) => response.write('half')));
   await expect(put(`https://127.0.0.1:${await secureEcho()}`)).rejects.toMatchObject({ kind: 'untrusted' });
@@ -64,7 +64,7 @@ test('a failed request is classified as untrusted, not TLS, silent or proxy unre
   await expect(put(`http://127.0.0.1:${silent}`, { proxy })).rejects.toMatchObject({ kind: 'proxyUnreachable' });
 });
 
-test('an error from reading the request body is passed on, and not blamed on the server', async () => {
+test('an error from reading the body of an outgoing HTTP request reaches the caller, and is not blamed on the server', async () => {
   const error = new Error('the disk failed');
   function* body() {
     yield Buffer.from('a');

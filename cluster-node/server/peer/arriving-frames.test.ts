@@ -8,11 +8,11 @@ import { encodeSnapshotChunkHeader, encodeSnapshotFrame } from './snapshot-frame
 const bytes = Buffer.alloc(128 * 1024, 'x');
 const frameAt = (offset: number) => encodeSnapshotFrame({ kind: 'chunk', offset, bytes });
 
-test("a snapshot chunk's header and its bytes form the frame that every release reads", () => {
+test("a snapshot chunk's header and bytes, written separately, equal the peer protocol frame that every release reads", () => {
   expect(Buffer.concat([encodeSnapshotChunkHeader(2 ** 33, bytes.length), bytes]).equals(frameAt(2 ** 33))).toBe(true);
 });
 
-test('the socket pauses for a busy reader, which then gets every whole frame before the end', async () => {
+test("a peer socket stops reading while its consumer is busy, and the consumer still gets every complete frame before the connection's end", async () => {
   const socket = new PassThrough();
   const frames = new AsyncFrameReader(socket);
   socket.on('data', (chunk: Buffer) => {
@@ -27,7 +27,7 @@ test('the socket pauses for a busy reader, which then gets every whole frame bef
   await expect(frames.next()).rejects.toThrow('the connection ended too early');
 });
 
-test('an invalid frame fails the reader without crashing the process', async () => {
+test('an invalid frame from a peer rejects the pending read without crashing the process', async () => {
   const frames = new AsyncFrameReader(new PassThrough());
   const next = frames.next();
   frames.push(Buffer.alloc(4));

@@ -164,7 +164,7 @@ test('every peer message decodes to what was encoded', () => {
     expect(decodePeerFrame(bodyOf(frame))).toEqual(frame);
 });
 
-test('a frame that is truncated or has trailing bytes is refused', () => {
+test('a peer protocol frame that is truncated or has trailing bytes is refused', () => {
   const draw = new Draw(7);
   for (const make of messages) {
     const body = bodyOf(make(draw));
@@ -174,7 +174,7 @@ test('a frame that is truncated or has trailing bytes is refused', () => {
   }
 });
 
-test('random or corrupted bytes are decoded or refused, and cause no other error', () => {
+test('the peer protocol decoder either decodes random or corrupted bytes or refuses them, and throws no other error', () => {
   for (let seed = 1; seed <= 3000; seed++) {
     const draw = new Draw(seed);
     expect(decodesOrIsRefused(Buffer.from(draw.bytes(80)))).toBe(true);
@@ -184,26 +184,26 @@ test('random or corrupted bytes are decoded or refused, and cause no other error
   }
 });
 
-test('an item count that the frame cannot hold is refused before any allocation', () => {
+test('a peer protocol frame that claims more items than it can hold is refused before any allocation', () => {
   const body = bodyOf({ kind: 'accept', ballot: 1, entries: [], decidedUpTo: 0 });
   body.writeUInt32LE(0xffffffff, 9);
   expect(() => decodePeerFrame(body)).toThrow(/items do not fit/);
 });
 
-test('a decoded value does not share memory with the received frame', () => {
+test('a value decoded from a peer message does not share memory with the received frame', () => {
   const body = bodyOf({ kind: 'forward', request: new Draw(1).request(), value: Uint8Array.of(1, 2, 3), hops: 0 });
   const message = decodePeerFrame(body);
   body.fill(0);
   expect(message).toMatchObject({ value: Uint8Array.of(1, 2, 3) });
 });
 
-test('encoding refuses numbers that are out of range', () => {
+test('the peer protocol encoder refuses numbers that are out of range', () => {
   expect(() => encodePeerFrame({ kind: 'transferLeadership', ballot: -1 })).toThrow(RangeError);
   expect(() => encodePeerFrame({ kind: 'transferLeadership', ballot: 1.5 })).toThrow(RangeError);
   expect(() => encodePeerFrame({ kind: 'transferLeadership', ballot: 2 ** 53 })).toThrow(RangeError);
 });
 
-test('a stream is split into the same frames wherever its chunks end', () => {
+test("a peer's byte stream is split into the same frames wherever its chunks end", () => {
   const draw = new Draw(11);
   const frames = Array.from({ length: 40 }, () =>
     (messages[draw.below(messages.length)] as (d: Draw) => PeerFrame)(draw),
@@ -239,7 +239,7 @@ test.each([1000, 16_384, 70_001])(
   },
 );
 
-test('a frame that is empty or too long ends the stream', () => {
+test('a peer protocol frame that is empty or too long ends the stream', () => {
   for (const length of [0, MAX_PEER_FRAME_BYTES + 1, 2 ** 32 - 1]) {
     const bytes = Buffer.alloc(8);
     bytes.writeUInt32LE(length, 0);
@@ -253,7 +253,7 @@ test.each<[PeerFrame, string]>([
     { kind: 'heartbeatReply', sequence: 9, promised: 2051, decidedUpTo: 6, confirms: true },
     '0a09000000000000000308000000000000060000000000000001',
   ],
-])('a $kind has the bytes of earlier releases, and their field for read leases is skipped', (frame, hex) => {
+])('a $kind message is encoded as in earlier releases, whose read lease field is ignored', (frame, hex) => {
   expect(bodyOf(frame).toString('hex')).toBe(`${hex}0000000000000000`);
   expect(decodePeerFrame(Buffer.from(`${hex}2c01000000000000`, 'hex'))).toEqual(frame);
 });
@@ -261,19 +261,19 @@ test.each<[PeerFrame, string]>([
 test.each<[PeerMessage, object]>([
   [{ kind: 'accept', ballot: 2051, entries: [], decidedUpTo: 6 }, { invitation: new Draw(3).invitation() }],
   [{ kind: 'heartbeatReply', sequence: 9, promised: 2051, decidedUpTo: 6, confirms: true }, { knownUpTo: 0 }],
-])('a $kind keeps its optional field, except for a node of 0.8.0', (plain, optional) => {
+])("a peer's $kind message keeps its optional field, unless sent to release 0.8.0", (plain, optional) => {
   const message = { ...plain, ...optional };
   expect(decodePeerFrame(bodyOf(messageForRelease(message, 10) as PeerMessage))).toEqual(message);
   expect(bodyOf(messageForRelease(message, 8) as PeerMessage)).toEqual(bodyOf(plain));
 });
 
-test('a node of 0.8.0 gets only the 20 types of frames that it knows', () => {
+test('a peer that runs release 0.8.0 is sent only the 20 frame types that it knows', () => {
   const sent = messages.flatMap((make) => messageForRelease(make(new Draw(1)), 8) ?? []);
   expect(sent).toHaveLength(14);
   expect(sent.filter((message) => bodyOf(message).readUInt8(0) >= 20)).toEqual([]);
 });
 
-test('a digest has the bytes that 0.8.0 sends, and a digest of something else is refused', () => {
+test('a state digest message is encoded as release 0.8.0 encodes it, and a digest of anything but the state is refused', () => {
   const frame: PeerFrame = { kind: 'stateDigest', slot: 2048, digest: 'ab' };
   const body = Buffer.from('12010008000000000000020000006162', 'hex');
   expect(bodyOf(frame)).toEqual(body);

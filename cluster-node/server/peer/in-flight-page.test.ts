@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import type { PeerMessage } from '../../shared/contract/cluster/peer.ts';
 import { InFlightLogPage } from './in-flight-page.ts';
 
-test('a log page is resent, and accepts resume, only once a later heartbeat is answered', () => {
+test('while a batch of catch-up entries is in flight to a slow peer, its resend and new accepts wait until the peer answers a later heartbeat', () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const link = new InFlightLogPage();

@@ -80,7 +80,7 @@ async function connectedPair() {
   return { clock, filter: origin?.filter, abandoned, forward, next };
 }
 
-it('a forwarded write is dropped if it was abandoned while it waited to be sent', async () => {
+it('a follower does not forward a write to the leader if the write was abandoned while it waited to be sent', async () => {
   const { filter, abandoned, forward, next } = await connectedPair();
   const heal = filter?.add({ links: [{ from: 1, to: 2 }], delayMs: () => 600_000 });
   for (const sequence of [1, 2]) forward(sequence);
@@ -89,7 +89,7 @@ it('a forwarded write is dropped if it was abandoned while it waited to be sent'
   expect(await next()).toBe('forward 2');
 });
 
-it('forwarded writes that arrive just after a stall are refused, so that their origin decides again', async () => {
+it('a leader refuses forwarded writes that arrive just after its process stalled, so that the forwarding node decides whether to resend them', async () => {
   const { clock, forward, next } = await connectedPair();
   clock.mockReturnValue(1100);
   forward(1);

@@ -35,7 +35,7 @@ async function textsOf(signer: KeyPair, ...trusted: KeyPair[]) {
   return { ca: trusted.map(({ certificate }) => certificate).join(''), cert, key };
 }
 
-it("a link stays up through a renewal and a new CA, and ends when the peer's CA is withdrawn", async () => {
+it("a peer connection stays up through a certificate renewal and a new CA, and ends when the peer's CA is no longer trusted", async () => {
   const old = await createCertificateAuthority(hello.clusterId, Date.now());
   const next = await createCertificateAuthority(hello.clusterId, Date.now());
   const accepted: tls.TLSSocket[] = [];
@@ -78,7 +78,7 @@ it("a link stays up through a renewal and a new CA, and ends when the peer's CA 
   expect(await down.promise).toBe('its CA is no longer trusted');
 });
 
-it('a link reports a closed port after the peer has ended the connection and stopped listening', async () => {
+it('an outbound peer connection reports a closed port after the peer has hung up and stopped listening', async () => {
   const authority = await createCertificateAuthority(hello.clusterId, Date.now());
   const texts = await textsOf(authority, authority);
   const server = tls.createServer(texts, (socket) => {
@@ -109,7 +109,7 @@ it('a link reports a closed port after the peer has ended the connection and sto
   expect((await afterFailure()).isPortClosed).toBe(false);
 });
 
-it('a link reports a name that does not resolve, until the link is closed', async () => {
+it('an outbound peer connection reports a host name that does not resolve, until the connection is closed', async () => {
   const authority = await createCertificateAuthority(hello.clusterId, Date.now());
   const failure = Object.assign(new Error('no such name'), { code: 'ENOTFOUND', hostname: 'localhost' });
   const lookup = vi.spyOn(dns, 'lookup').mockRejectedValue(failure);

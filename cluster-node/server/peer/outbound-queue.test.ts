@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { MAX_PEER_QUEUE_BYTES, OutboundPeerQueue } from './outbound-queue.ts';
 
-test('a full outbound queue drops heartbeats first, then the oldest frames', () => {
+test('a full send queue to a peer drops heartbeats first, then the oldest frames', () => {
   const queue = new OutboundPeerQueue();
   const frame = (mark: number, isEssential: boolean) => ({
     bytes: Buffer.alloc(MAX_PEER_QUEUE_BYTES / 8, mark),
@@ -17,7 +17,7 @@ test('a full outbound queue drops heartbeats first, then the oldest frames', () 
   expect(queue.isEmpty).toBe(true);
 });
 
-test('frames are taken in order, in chunks within the requested size unless one frame exceeds it', () => {
+test("a peer's send queue yields frames in order, in batches within the requested size unless one frame exceeds it", () => {
   const queue = new OutboundPeerQueue();
   for (const size of [3, 3, 10, 1]) queue.push({ bytes: Buffer.alloc(size, size), isEssential: true });
   const chunks: number[] = [];
@@ -25,7 +25,7 @@ test('frames are taken in order, in chunks within the requested size unless one 
   expect(chunks).toEqual([6, 10, 1]);
 });
 
-test("one frame above the queue's limit is queued with the others, and a second is dropped", () => {
+test("a peer's send queue accepts one frame that is larger than its byte limit, and drops a second such frame", () => {
   const queue = new OutboundPeerQueue();
   const huge = Buffer.alloc(MAX_PEER_QUEUE_BYTES + 1);
   for (const bytes of [huge, Buffer.alloc(1), huge]) queue.push({ bytes, isEssential: true });

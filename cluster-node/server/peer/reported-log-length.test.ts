@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ReportedLogLength } from './reported-log-length.ts';
 
-it('a node reports its log length at start until a hello is accepted, and then each new vote once', () => {
+it('a node tells peers the log length that it found at startup until a peer accepts its connection, and after that each new length once', () => {
   const log = { foundUpTo: 10, votedUpTo: 30 };
   const length = new ReportedLogLength(log);
   expect(length.now).toBe(10);

@@ -16,7 +16,7 @@ const address = '127.0.0.1';
 const clusterId = 'c-test0001';
 const LATER = `${clusterId}/2/1766745000000`;
 
-it('a later generation is believed when a member reports it, but not when a removed node does', async () => {
+it('a node believes that its cluster was superseded by a later restore or recovery if a member says so, but not if a removed node does', async () => {
   const authority = await createCertificateAuthority(clusterId, Date.now());
   const keysOf = async (nodeId: string) => {
     const { certificate: cert, key } = await issueCertificate(authority, peerLeafRequest(nodeId, address), Date.now());

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { compileWithCodeCache, saveCodeCache } from './compiled-code.ts';
 
-test('the code cache is used only if it is intact, of this program, and not writable by others', async () => {
+test("V8's compiled-code cache file is used only if it is intact, was made for this program, and is not writable by others", async () => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-compiled-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const [config, kept] = [join(folder, 'config.json'), join(folder, 'compiled.cache')];

@@ -20,7 +20,7 @@ function node() {
   };
 }
 
-test('a busy node collects garbage once when its store has shrunk, and keeps its heap size', () => {
+test('a busy node runs one garbage collection when its key-value store has shrunk, and does not shrink its V8 heap', () => {
   const pass = node();
   expect(pass(60, { store: 600, resident: 900, load: 1 })).toEqual([]);
   expect(pass(60, { store: 595, resident: 900, load: 1 })).toEqual([]);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { PeriodicTasks } from './periodic-work.ts';
 
-test('tasks with equal periods run at the same ticks, without drift', () => {
+test('periodic tasks with equal periods run at the same timer ticks, without drift', () => {
   const work = new PeriodicTasks();
   const runs = { first: [] as number[], second: [] as number[] };
   work.add({ reloadDuties: (nowMs) => runs.first.push(nowMs) });
@@ -11,7 +11,7 @@ test('tasks with equal periods run at the same ticks, without drift', () => {
   expect(runs).toEqual({ first: [-300, 0, 1080, 2070, 3060], second: [0, 1080, 2070, 3060] });
 });
 
-test('an event runs a task at the next tick, once, and its period continues', () => {
+test('a periodic task that is woken by an event runs once at the next timer tick, and keeps its regular schedule', () => {
   const work = new PeriodicTasks();
   const runs: number[] = [];
   work.add({ checkMemory: (nowMs) => runs.push(nowMs), recordSample: () => undefined });
@@ -23,7 +23,7 @@ test('an event runs a task at the next tick, once, and its period continues', ()
   expect(runs).toEqual([0, 300, 1000]);
 });
 
-test('runs that a stall has missed are not repeated', () => {
+test('a periodic task does not make up for the runs that it missed while the process stalled', () => {
   const work = new PeriodicTasks();
   const runs: number[] = [];
   work.add({ recordSample: (nowMs) => runs.push(nowMs) });
@@ -31,7 +31,7 @@ test('runs that a stall has missed are not repeated', () => {
   expect(runs).toEqual([0, 5900, 6900]);
 });
 
-test('a task that hangs is not started again, and delays no other task', async () => {
+test('a periodic task that hangs is not started again, and delays no other task', async () => {
   const work = new PeriodicTasks();
   const disk = Promise.withResolvers<void>();
   const runs = { files: 0, leases: 0 };

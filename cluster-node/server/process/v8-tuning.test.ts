@@ -14,15 +14,15 @@ function flagsFor(...seconds: { cpuRunMs: number | null; cpuWaitMs: number | nul
   return flags;
 }
 
-test('TurboFan keeps running on a calm host, under load, and where the kernel gives no figures', () => {
+test("V8's optimizing compiler stays on for a node on a calm host, under load, and where the kernel reports no CPU wait times", () => {
   expect(flagsFor(calm, loaded, loaded, { cpuRunMs: null, cpuWaitMs: null })).toEqual([]);
 });
 
-test('TurboFan pauses until 30 s after the last starved second', () => {
+test("V8's optimizing compiler is turned off until 30 s after the last second in which the node was starved of CPU", () => {
   const after = Array.from({ length: 40 }, () => calm);
   expect(flagsFor(starved, calm, starved, ...after)).toEqual(['1 --battery-saver-mode', '33 --no-battery-saver-mode']);
 });
 
-test('TurboFan resumes as soon as the node gets enough CPU time', () => {
+test("V8's optimizing compiler is turned on again as soon as a CPU-starved node gets enough CPU time", () => {
   expect(flagsFor(starved, loaded)).toEqual(['1 --battery-saver-mode', '2 --no-battery-saver-mode']);
 });

@@ -30,11 +30,11 @@ test.for([FIRST, SECOND])("after a restart, a leader still discards a deposed le
   expect(takeOver(restart(config, config))).toEqual(['', 'barrier']);
 });
 
-test('a barrier of an earlier generation discards no accepted entry', () => {
+test("a leader's takeover marker from before a restore does not make a new leader discard an entry accepted under a lower ballot", () => {
   expect(takeOver(restart(SECOND, FIRST))).toEqual(['earlier', 'barrier']);
 });
 
-test("a restored cluster's leader leaves the slot after the seed to a client", () => {
+test('the first leader of a restored cluster writes no entry of its own after the restored snapshot, and leaves that slot to a client', () => {
   const lead = (config: NodeConfig) => restart(config, FIRST).campaign().promise(2, { fromSlot: 2, decidedUpTo: 1 });
   const seed = { file: 'seed', slot: 1, sha256: '', revisionBump: 0 };
   expect([lead(SECOND).written, lead({ ...SECOND, seed }).written]).toEqual([['barrier'], []]);

@@ -10,7 +10,7 @@ test.each([
   ['valid', serializeDuties({ duties: { revision: 7 }, secrets: {} }), 7],
   ['damaged', '{', 0],
   ['missing', null, 0],
-])('a starting node waits for a %s duties file to load, and then knows its revision', async (_, text, revision) => {
+])('a starting node waits to load a %s file of alert and backup settings', async (_, text, revision) => {
   vi.useFakeTimers({ toFake: ['setTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
   const path = join(temporaryDisk(), 'duties.json');
@@ -22,7 +22,7 @@ test.each([
   await started;
 });
 
-test('the duties are never unknown while their first file arrives', async () => {
+test("a node's alert and backup settings never count as unknown while their file is being read for the first time after its creation", async () => {
   const path = join(temporaryDisk(), 'duties.json');
   const watch = new DutiesFileMonitor(path, pino({ enabled: false }));
   await watch.poll();
@@ -36,7 +36,7 @@ test('the duties are never unknown while their first file arrives', async () => 
 test.each([
   ['damaged', (path: string) => writeFileSync(path, '{')],
   ['unreadable', (path: string) => mkdirSync(path)],
-])('the duties are unknown before the first check, and while the file is %s', async (_, create) => {
+])('alert and backup settings are unknown until first read, and while their file is %s', async (_, create) => {
   const path = join(temporaryDisk(), 'duties.json');
   const watch = new DutiesFileMonitor(path, pino({ enabled: false }));
   const check = () => watch.poll().then(() => watch.areUnknown);
@@ -47,7 +47,7 @@ test.each([
   expect(await check()).toBe(false);
 });
 
-test('a subscriber gets each change of the duties, and none while the file is damaged', async () => {
+test("a subscriber is told of each change to a node's file of alert and backup settings, but not while the file is damaged", async () => {
   const path = join(temporaryDisk(), 'duties.json');
   const watch = new DutiesFileMonitor(path, pino({ enabled: false }));
   const heard: (number | undefined)[] = [];

@@ -43,7 +43,7 @@ function nodeFolder(config: object = {}, files: Record<string, string> = {}) {
   return { dir, write, load: () => loadNodeConfig(join(dir, 'config.json')) };
 }
 
-test('a node finds itself among the members, and its files beside the configuration', () => {
+test('a starting node finds its own entry in the configured member list, and its files beside the configuration file', () => {
   const seed = { file: 'seed', slot: 3, sha256: '0'.repeat(64) };
   const { dir, load } = nodeFolder({ seed });
   const loaded = load();
@@ -71,7 +71,7 @@ test.for<[string, object, Record<string, string>]>([
   expect(load).toThrow(reason);
 });
 
-test('the client port refuses what the file or a peer has revoked, also after the file has dropped it', async () => {
+test('the client port refuses certificates that the trust file or a peer has revoked, even after the trust file no longer lists them', async () => {
   const { load, write } = nodeFolder({}, { 'client/trust.json': trustFile('A') });
   const { certificates, clientTls } = load();
   expect(clientTls?.trust?.revoked).toEqual(revoked('A'));
@@ -82,7 +82,7 @@ test('the client port refuses what the file or a peer has revoked, also after th
   expect([certificates.revoked, clientTls?.trust?.revoked]).toEqual([revoked('A', 'B', 'C'), revoked('A', 'B', 'C')]);
 });
 
-test('a changed certificate file is noticed although the check comes long after the change', async () => {
+test('a node notices a changed certificate file even if it checks long after the change', async () => {
   const { load, write } = nodeFolder();
   const { certificates } = load();
   const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + DAY_MS);

@@ -83,7 +83,7 @@ describe('the certificates of a running node', () => {
     expect(node.heard).toEqual(['new', 'new']);
   });
 
-  it('stay in use while the files do not fit together, which is reported only if it lasts', async () => {
+  it('stay in use while the new certificate and key files do not fit together, which is reported only if it lasts', async () => {
     const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
     const node = await serving(authority, await leafOf(authority));
     const before = node.certificates.loaded;
@@ -101,7 +101,7 @@ describe('the certificates of a running node', () => {
     expect(node.certificates.loaded.digest).not.toBe(before.digest);
   });
 
-  it('stay in use if the authority is replaced by a foreign one', async () => {
+  it('stay in use if the CA file is replaced by a foreign CA', async () => {
     const authority = await createCertificateAuthority('c-aaaaaaaa', Date.now());
     const node = await serving(authority, await leafOf(authority));
     node.write({ ca: (await createCertificateAuthority('c-bbbbbbbb', Date.now())).certificate });
@@ -110,7 +110,7 @@ describe('the certificates of a running node', () => {
     expect(await isServed(await node.connect(authority))).toBe(true);
   });
 
-  it('end the connections and sessions of an authority that is no longer trusted, and no others', async () => {
+  it('end the connections and TLS sessions of a CA that is no longer trusted, and no others', async () => {
     const old = await createCertificateAuthority('c-aaaaaaaa', Date.now());
     const next = await createCertificateAuthority('c-aaaaaaaa', Date.now());
     const node = await serving(old, await leafOf(old));

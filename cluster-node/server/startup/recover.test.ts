@@ -96,7 +96,7 @@ test('a proposal that was never chosen is not served after a crash during the in
   await expect(storage.readEntries(2, 1000)).rejects.toThrow(LogTrimmedError);
 });
 
-test("a restart keeps the log below the node's own snapshot, which waits for the record of the decided slot", async () => {
+test('a node writes its own snapshot only once its log records that slot as decided, so a restart keeps the log below the snapshot', async () => {
   const { store, snapshots, write, machine, restart } = await nodeThatAccepted('');
   const writeSnapshot = vi.spyOn(store, 'write');
   const taken = new Promise((resolve) => snapshots.take(machine, configuration, { onTaken: resolve }));
@@ -109,7 +109,7 @@ test("a restart keeps the log below the node's own snapshot, which waits for the
   expect(await restarted.storage.readEntries(1, 1000)).toMatchObject([{ slot: 1 }, { slot: 2 }]);
 });
 
-test('a node that stops while a snapshot waits for the log keeps the log', async () => {
+test("a node that stops before its log records a pending snapshot's slot as decided still has its whole log after the restart", async () => {
   const { snapshots, machine, restart } = await nodeThatAccepted('');
   snapshots.take(machine, configuration, {});
   const { storage, core } = await restart();
@@ -136,7 +136,7 @@ async function nodeWithWrongState() {
 test.for([
   { trustedUpTo: 1, revision: 1, snapshots: [] },
   { trustedUpTo: 2, revision: 2, snapshots: [2] },
-])('a quarantine trusts only the snapshots up to slot $trustedUpTo', async ({ trustedUpTo, revision, snapshots }) => {
+])('state repair keeps only snapshots up to slot $trustedUpTo', async ({ trustedUpTo, revision, snapshots }) => {
   const { dataDir, restart } = await nodeWithWrongState();
   await enterQuarantine(dataDir, { trustedUpTo, reason: 'differs' });
   const { machine, store } = await restart();
@@ -144,14 +144,14 @@ test.for([
   expect(await readQuarantine(dataDir)).toMatchObject({ isOver: true, count: 1 });
 });
 
-test.for([1, 2])('a quarantine that is over does not affect the start, also after %i of them', async (count) => {
+test.for([1, 2])('a node that has finished %i repairs of diverged state starts normally', async (count) => {
   const { dataDir, restart } = await nodeWithWrongState();
   const over = { trustedUpTo: 0, reason: 'differs', count, atUnixMs: Date.now(), isOver: false };
   await leaveQuarantine(dataDir, over);
   expect((await restart()).machine.revision).toBe(2);
 });
 
-test.for(['twice', 'with a damaged file'])("a node in quarantine %s takes a peer's state", async (how) => {
+test.for(['twice', 'with a damaged file'])("a node marked as diverged %s takes a peer's state", async (how) => {
   const { dataDir, restart } = await nodeWithWrongState();
   for (const reason of ['first', 'second']) await enterQuarantine(dataDir, { trustedUpTo: 2, reason });
   if (how !== 'twice') writeFileSync(join(dataDir, QUARANTINE_FILE), '{');
@@ -160,7 +160,7 @@ test.for(['twice', 'with a damaged file'])("a node in quarantine %s takes a peer
   expect(core).toMatchObject({ decidedUpTo: 3, accepted: [] });
 });
 
-test('a node that has lost the snapshot before its log fetches one that reaches the log', async () => {
+test('a node that has lost the snapshot on which its trimmed log builds fetches one from a peer that leaves no gap before the log', async () => {
   const { storage, restart } = await nodeThatAccepted('');
   await storage.installSnapshot(5);
   const fetch = vi.fn(async () => stateAt(7));
@@ -169,7 +169,7 @@ test('a node that has lost the snapshot before its log fetches one that reaches 
   expect([restarted.core.decidedUpTo, restarted.storage.firstSlot]).toEqual([7, 8]);
 });
 
-test('the replay gives the latest configuration, the slot from which it holds, and the checksums', async () => {
+test('replaying the log at startup restores the latest membership, the slot from which it holds, and the log checksums', async () => {
   const { write, restart } = await nodeThatAccepted('');
   const next = { ...configuration, configId: 2 };
   const value = encodeConfiguration(next);
@@ -180,7 +180,7 @@ test('the replay gives the latest configuration, the slot from which it holds, a
   expect(restarted.checksums.at(4)).toBe(restarted.machine.checksum);
 });
 
-test("a node still knows after a restart that its log or a peer's log differs, and keeps its log", async () => {
+test("a node still knows after a restart that its own log or a peer's log has diverged, and keeps its log", async () => {
   const { logNotes, restart } = await nodeThatAccepted('');
   logNotes.saveOddAt(1);
   logNotes.saveDiffering(new Map([[2, 1]]));

@@ -37,7 +37,7 @@ async function seededNode(puts = 3) {
   return { path, store, install, restore: (at: number) => KeyValueMachine.restore(store.read(at)) };
 }
 
-test('a node without data begins with the seed, and uses no member slot of an earlier generation', async () => {
+test('an empty node of a restored cluster starts from the restore snapshot, and reuses no member number from before the restore', async () => {
   const { path, store, install, restore } = await seededNode();
   await install();
   expect(await restore(3)).toMatchObject({ appliedUpTo: 3, revision: 4 });
@@ -49,13 +49,13 @@ test('a node without data begins with the seed, and uses no member slot of an ea
   expect(await store.slots()).toEqual([3]);
 });
 
-test('installing a seed raises the revision by the configured amount', async () => {
+test('installing the snapshot that a restored cluster starts from raises the etcd revision by the configured amount', async () => {
   const { install, restore } = await seededNode();
   await install({ revisionBump: 1000 });
   expect((await restore(3)).revision).toBe(1004);
 });
 
-test('an empty seed is installed at slot 1, so that a later member fetches it', async () => {
+test('an empty snapshot that a restored cluster starts from is installed at slot 1, so that a member that joins later must fetch it', async () => {
   const { install, restore } = await seededNode(0);
   await install({ slot: 1 });
   expect((await restore(1)).appliedUpTo).toBe(1);
@@ -66,7 +66,7 @@ test.for([
   ['has trimmed its log', {}, { ...BLANK, firstSlot: 5 }],
   ['has decided a slot', {}, { ...BLANK, decidedUpTo: 4 }],
   ['has accepted a value', {}, { ...BLANK, accepted: [entry(4, 1, '')] }],
-] as const)('no seed is installed on a node that %s', async ([, seed, log]) => {
+] as const)('no restore snapshot is installed on a node that %s', async ([, seed, log]) => {
   const { store, install } = await seededNode();
   await install(seed, { ...log, accepted: [...log.accepted], faulty: [] });
   expect(await store.slots()).toEqual([]);
@@ -76,7 +76,7 @@ test.for([
   [{ sha256: '0'.repeat(64) }, 'its SHA-256 does not match'],
   [{ slot: 4 }, 'it is at slot 3, not 4'],
   [null, 'it cannot be read'],
-] as const)('a node refuses to start from another seed than its own: %j', async ([changed, reason]) => {
+] as const)('a node refuses to start from a wrong restore snapshot: %j', async ([changed, reason]) => {
   const { path, store, install } = await seededNode();
   if (changed === null) rmSync(path);
   const installing = install({ ...changed });
@@ -85,13 +85,13 @@ test.for([
   expect(await store.slots()).toEqual([]);
 });
 
-test('a node whose state ends before the seed must not vote', () => {
+test('a node whose state ends before the snapshot that its cluster was restored from fails as damaged, so that it cannot vote', () => {
   const seed = { path: '', slot: 3, sha256: '', revisionBump: 0 };
   expect(() => assertSeedApplied(seed, 2)).toThrow(DataDamagedError);
   expect(() => [assertSeedApplied(seed, 3), assertSeedApplied(null, 0)]).not.toThrow();
 });
 
-test('a seed without a standby state gets the state of its configured role, standby or successor', () => {
+test('a cluster that starts from a plain snapshot becomes a closed standby or an already promoted one, as its configured role says', () => {
   const stateAs = (role: 'standby' | 'successor') =>
     prepareSeedMachine(new KeyValueMachine(), { revisionBump: 0, role }).admin;
   expect(stateAs('standby').isClosed).toBe(true);
@@ -99,7 +99,7 @@ test('a seed without a standby state gets the state of its configured role, stan
   expect(stateAs('successor').standby).toMatchObject({ stage: 'promoted', isSourceFrozen: false });
 });
 
-test("a seed keeps authentication on, but not the old members' alarms, addresses and signing keys", () => {
+test("a cluster restored from a snapshot keeps authentication on, but not the old members' alarms, addresses and token signing keys", () => {
   const machine = new KeyValueMachine();
   const auth = { isEnabled: true, revision: 5, users: [], roles: [] };
   machine.admin.restore({

@@ -9,7 +9,7 @@ function upTo(last: number, kept = 8): LogChecksums {
 const known = (checksums: LogChecksums) =>
   Array.from({ length: 30 }, (_, slot) => slot).filter((slot) => checksums.at(slot) !== null);
 
-it('log checksums are kept for the last slots, and dropped when a snapshot skips slots', () => {
+it('a node keeps the running log checksums of its most recent slots, and drops them when an installed snapshot skips slots', () => {
   const checksums = upTo(10, 4);
   expect([known(checksums), checksums.at(7)]).toEqual([[7, 8, 9, 10], 2 ** 52 + 7]);
   checksums.note(12, 1);

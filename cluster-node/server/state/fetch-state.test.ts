@@ -23,13 +23,13 @@ async function outcomeOf(installSnapshot: () => Promise<void>): Promise<PaxosCor
   return reported;
 }
 
-test('the core is told of a fetched snapshot once the log has recorded it on disk', async () => {
+test('the Paxos core is told of a snapshot fetched from a peer once the log has recorded its installation on disk', async () => {
   expect(await outcomeOf(async () => undefined)).toEqual([
     { kind: 'snapshotInstalled', slot: 0, configuration, barrier: null, restFrom: 2 },
   ]);
 });
 
-test("a closed log during a snapshot's installation is no error, but any other failure is thrown", async () => {
+test("installing a peer's snapshot ends quietly if the log was closed meanwhile, but throws any other failure", async () => {
   expect(await outcomeOf(() => Promise.reject(new LogClosedError()))).toEqual([]);
   await expect(outcomeOf(() => Promise.reject(new Error('a bug')))).rejects.toThrow('a bug');
 });

@@ -32,7 +32,7 @@ async function guarded() {
   return { dataDir, storage, guard, accept, acknowledged, takeNow, alarms };
 }
 
-test('lost small files are rewritten without a snapshot, and the log is kept', async () => {
+test('a running node rewrites deleted lock and metadata files in its data directory without taking a snapshot, and keeps its log', async () => {
   const { dataDir, storage, guard, accept, acknowledged, takeNow } = await guarded();
   await accept(1);
   for (const name of ['lock', 'synced']) rmSync(join(dataDir, name));
@@ -47,7 +47,7 @@ test('lost small files are rewritten without a snapshot, and the log is kept', a
   await again.storage.close();
 });
 
-test('no write is acknowledged once a write has found its log segment missing', async () => {
+test('a node acknowledges no more writes once it has found that its log segment file was deleted', async () => {
   const { dataDir, storage, guard, accept, acknowledged, takeNow } = await guarded();
   for (const path of segmentPaths(dataDir)) rmSync(path);
   await accept(1);
@@ -59,7 +59,7 @@ test('no write is acknowledged once a write has found its log segment missing', 
   await storage.close();
 });
 
-test('a lost log is replaced by a snapshot and a new log, and only then are its writes acknowledged', async () => {
+test('a running node whose log files were deleted writes a snapshot and a new log, and only then acknowledges writes again', async () => {
   const { dataDir, storage, guard, accept, acknowledged, takeNow } = await guarded();
   takeNow.mockImplementation(async (_, onBegin) => onBegin(1));
   await accept(1);
@@ -78,7 +78,7 @@ test('a lost log is replaced by a snapshot and a new log, and only then are its 
   await again.storage.close();
 });
 
-test('a node that has lost its log raises an alarm that it does not vote, until it is rewritten', async () => {
+test('a node whose log files were deleted raises an alarm that it does not vote, until it has rewritten them', async () => {
   const { dataDir, storage, guard, accept, takeNow, alarms } = await guarded();
   for (const path of segmentPaths(dataDir)) rmSync(path);
   await accept(1);
@@ -94,7 +94,7 @@ test('a node that has lost its log raises an alarm that it does not vote, until 
 test.for([
   { names: ['a', 'b', 'c'], text: '(a gone, b gone, c gone)' },
   { names: ['a', 'b', 'c', 'd', 'e'], text: '(a gone, b gone, c gone, 2 more)' },
-])('the alarm names at most three lost files: $text', async ({ names, text }) => {
+])('the alarm about deleted data files names at most three: $text', async ({ names, text }) => {
   const { dataDir, storage, guard, alarms } = await guarded();
   const lost = names.map((name) => ({ path: join(dataDir, name), how: 'gone' as const }));
   vi.spyOn(storage.files, 'lost').mockResolvedValueOnce(lost);

@@ -24,7 +24,7 @@ async function granted(count: number) {
   return { node, grant, file, copy, loaded, path: join(dir, LEASE_GRANTORS_FILE) };
 }
 
-it("the grantor file restores the number and size of each client's leases", async () => {
+it("the file that records which client was granted each lease restores the number and size of each client's leases", async () => {
   const { node, copy, loaded } = await granted(2001);
   await put(node, 'kept', '', -1n);
   await put(node, 'detached', '', -1n);
@@ -34,14 +34,14 @@ it("the grantor file restores the number and size of each client's leases", asyn
   expect(await loaded(await copy())).toEqual(totals);
 });
 
-it('a damaged line in the grantor file, and the file of another generation, are ignored', async () => {
+it('the file that records which client was granted each lease is ignored if it predates a restore, and a damaged line in it is skipped', async () => {
   const { copy, loaded, path } = await granted(2001);
   expect(await loaded(await copy(), 'c-2')).toMatchObject([{ author: null }]);
   writeFileSync(path, readFileSync(path, 'utf8').replace('api', 'web'));
   expect(await loaded(await copy())).toMatchObject([{ author: null }, { author: 'api', count: 1 }]);
 });
 
-it('a lease never gets the grantor of an earlier or later lease with the same ID', async () => {
+it('after a restart, a lease is never attributed to the client of an earlier or later lease with the same ID', async () => {
   const { node, grant, file, copy, loaded } = await granted(1);
   const earlier = await copy();
   await node.propose({ kind: 'leaseRevoke', request: { ID: -1n } });

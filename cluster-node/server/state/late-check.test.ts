@@ -38,7 +38,7 @@ async function folder({ isLogDamaged = true } = {}) {
   return { storage, check, snapshot: store.pathOf(3) };
 }
 
-test('a damaged sealed segment loses no promise, and is dropped only if the snapshot is intact', async () => {
+test('damage in an old log segment loses no Paxos promise, and the segment is deleted only if the snapshot that covers it is intact', async () => {
   const { storage, check, snapshot } = await folder();
   expect(storage.recovered).toEqual({ promised: 3073, decidedUpTo: 3, accepted: [], faulty: [] });
   expect([storage.sealed.upTo, storage.damages]).toEqual([2, []]);
@@ -62,7 +62,7 @@ test('a damaged sealed segment loses no promise, and is dropped only if the snap
   expect([await check(), storage.firstSlot]).toEqual([['log/0000000000000001.log', 'renew'], 4]);
 });
 
-test('an intact log is kept as the fallback for an intact snapshot', async () => {
+test('the integrity check after startup keeps intact log segments as a fallback, even if an intact snapshot covers them', async () => {
   const { storage, check } = await folder({ isLogDamaged: false });
   expect([await check(), storage.firstSlot]).toEqual([[], 1]);
 });

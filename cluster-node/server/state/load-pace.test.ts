@@ -67,7 +67,7 @@ test.for([
   expect(tookMs).toBeLessThan(withinMs);
 });
 
-test('bytes that a snapshot wrote at full speed do not count against its throttle once a load begins', () => {
+test('bytes of a snapshot that were written at full speed while idle do not count against its write throttle once client load begins', () => {
   const machine = { appliedUpTo: 0, appliedBytes: 0 };
   const pace = { machine, totalBytes: 250e6, turnAfterMs: 0, isInTurn: true, isUrgent: () => false };
   const throttle = new SnapshotThrottle(pace, 0);

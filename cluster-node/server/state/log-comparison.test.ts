@@ -49,7 +49,7 @@ describe('a read index from a leader that this node does not follow', () => {
   const reply = { kind: 'readIndexReply', request: { origin: 1, boot: 1, sequence: 1 }, readSlot: 3 } as const;
   const servesUnder = ballotOf(2, 3);
 
-  it('is taken from a relay only if the relay has what this node had applied', () => {
+  it('is accepted through another peer only if that peer has all that this node had applied', () => {
     const { logs, hear, apply } = connectedNode();
     hear(2, 3, { servesUnder });
     expect(logs.admits(2, reply)).toBe(false);
@@ -59,7 +59,7 @@ describe('a read index from a leader that this node does not follow', () => {
     expect(logs.admits(2, reply)).toBe(true);
   });
 
-  it('is taken from that leader itself, and from any peer once this node follows it', () => {
+  it('is accepted from that leader itself, and from any peer once this node follows that leader', () => {
     const { logs, hear } = connectedNode();
     for (const member of [2, 3]) hear(member, 3, { servesUnder });
     expect([logs.admits(2, reply), logs.admits(3, reply)]).toEqual([false, true]);
@@ -68,7 +68,7 @@ describe('a read index from a leader that this node does not follow', () => {
   });
 });
 
-describe('a peer whose log has not been compared yet', () => {
+describe('a peer whose log checksum this node has not compared with its own yet', () => {
   const accepted = { kind: 'accepted', durableUpTo: 9, receivedUpTo: 9 } as const;
   const request = { origin: 1, boot: 1, sequence: 1 };
   const answer = { kind: 'readAnswer', request, promised: ballotOf(1, 2), chosenUpTo: 9, knownUpTo: 9 } as const;
@@ -89,8 +89,8 @@ describe('a peer whose log has not been compared yet', () => {
   });
 });
 
-describe('a peer that has decided another value than this node accepted', () => {
-  it('is excluded at once, and puts this node in doubt', () => {
+describe('a peer that has decided a different value for a slot than this node accepted', () => {
+  it('has its messages refused at once, and makes this node doubt its own log', () => {
     const { logs, hear } = connectedNode();
     for (const member of [2, 3]) hear(member, 5);
     logs.onContradicted(2, 6);
@@ -98,7 +98,7 @@ describe('a peer that has decided another value than this node accepted', () => 
     expect([logs.admits(2, REQUEST), logs.admits(3, REQUEST)]).toEqual([false, true]);
   });
 
-  it('is compared again once this node has applied that slot', () => {
+  it('has its log checksum compared again once this node has applied that slot', () => {
     const { logs, hear, apply } = connectedNode();
     for (const member of [2, 3]) hear(member, 5);
     logs.onContradicted(2, 6);
@@ -111,7 +111,7 @@ describe('a peer that has decided another value than this node accepted', () => 
   it.for([
     { about: 'the slot is applied already', from: 2, slot: 5 },
     { about: 'it has never connected', from: 4, slot: 6 },
-  ])('changes nothing if $about', ({ from, slot }) => {
+  ])("leaves this node's log trusted if $about", ({ from, slot }) => {
     const { logs, hear } = connectedNode();
     hear(2, 5);
     logs.onContradicted(from, slot);
@@ -119,18 +119,18 @@ describe('a peer that has decided another value than this node accepted', () => 
   });
 });
 
-describe('a peer whose checksum differs', () => {
+describe("a peer whose log checksum differs from this node's", () => {
   const answerTo2 = ({ hear, sentDuring }: ReturnType<typeof connectedNode>) =>
     sentDuring(() => hear(2, 3, { checksum: 1, asks: true })).findLast(({ to }) => to === 2);
 
-  it('is told that it is outvoted only once a majority agrees with this node', () => {
+  it('is told that its log is the wrong one only once a majority agrees with this node', () => {
     const node = connectedNode();
     expect(answerTo2(node)).toMatchObject({ outvotes: false, servesUnder: null });
     node.hear(3, 5);
     expect(answerTo2(node)).toMatchObject({ outvotes: true, isOdd: false });
   });
 
-  it('is not outvoted by a node that has diverged itself', () => {
+  it('is not told that its log is the wrong one by a node that has diverged itself', () => {
     const node = connectedNode({ oddAt: 5 });
     node.hear(3, 4);
     expect(answerTo2(node)).toMatchObject({ outvotes: false, isOdd: true });
@@ -145,7 +145,7 @@ describe('a peer whose checksum differs', () => {
     expect(logs.differences).toEqual([{ member: 2, slot: 3, isOdd: false }]);
   });
 
-  it('still differs if it agrees only before that slot', () => {
+  it('still counts as diverged if it later agrees only at a slot before the differing one', () => {
     const { logs, hear } = connectedNode();
     hear(2, 4, { checksum: 1 });
     hear(2, 9, { echo: { slot: 3, checksum: checksumAt(3) } });
@@ -155,7 +155,7 @@ describe('a peer whose checksum differs', () => {
   });
 });
 
-describe('a silent peer', () => {
+describe('a peer that has been silent since the last comparison of log checksums', () => {
   it.for([
     { about: 'a busy node', everyMs: HEARTBEAT_MS, isAdmitted: false },
     { about: 'an idle node', everyMs: 2 * HEARTBEAT_MS, isAdmitted: false },
@@ -171,7 +171,7 @@ describe('a silent peer', () => {
 });
 
 describe('requests for a log checksum', () => {
-  it('go to all peers at each heartbeat while the log is unconfirmed, and then only to those not compared', () => {
+  it("go to all peers at each heartbeat until a majority confirms this node's log, and then only to peers not yet compared", () => {
     const { logs, hear, askedDuring } = connectedNode();
     hear(2, 4);
     expect(askedDuring(() => logs.tick(50))).toEqual([2, 3]);
@@ -181,7 +181,7 @@ describe('requests for a log checksum', () => {
     expect(askedDuring(() => logs.tick(150))).toEqual([]);
   });
 
-  it('go to all peers at once under a new leader, unless the log is confirmed already', () => {
+  it("go to all peers at once under a new leader, unless a majority has already confirmed this node's log", () => {
     const { logs, hear, apply, askedDuring } = connectedNode();
     hear(2, 5);
     expect(askedDuring(() => logs.follow(1026))).toEqual([]);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { LogComparisonFiles } from './log-notes.ts';
 
-test('a recorded log divergence survives a restart, and leaves no file once it is over', async () => {
+test("a node's files on whose log has diverged, and at which slot, survive a restart, and are deleted once the divergence is over", async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'synod-log-notes-'));
   onTestFinished(() => rmSync(dataDir, { recursive: true }));
   const open = () => new LogComparisonFiles(dataDir, { warn: () => undefined });

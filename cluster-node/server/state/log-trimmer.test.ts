@@ -32,7 +32,7 @@ test.for([
   expect(log.firstSlot).toBe(firstSlot);
 });
 
-test('log that is archived or over the limit is trimmed without a new snapshot, also after a restart', () => {
+test('log entries kept for the backup archive are trimmed once archived or over the size limit, without a new snapshot, also after a restart', () => {
   const log = logOf(100_000);
   const trimmer = new LogTrimmer(log);
   const after = (fromSlot: number, mostBytes = 2 ** 30) => {

@@ -9,7 +9,7 @@ test.for([
   { about: 'a large compaction', slots: [0, 1, 1, 1], fileMb: 600, compactedMb: 300, due: [3] },
   { about: 'a small compaction', slots: [0, 1, 1, 1], fileMb: 600, compactedMb: 100, due: [] },
   { about: 'a start', slots: [3000, 3000, 3000, 3000], fileMb: 0, due: [] },
-])('after $about, an idle snapshot is due at the checks $due', ({ slots, fileMb, compactedMb = 0, due }) => {
+])('after $about, an idle node takes a snapshot at the polls $due', ({ slots, fileMb, compactedMb = 0, due }) => {
   const pauses = new IdleSnapshotTrigger({ bytesBetween: (from, to) => (to - from) * 10_000 });
   const newest = { slot: 0, fileBytes: fileMb * 1e6, compactedBytes: compactedMb * 1e6 };
   expect(slots.flatMap((slot, at) => (pauses.isDue(slot, newest, at * 300) ? at : []))).toEqual(due);

@@ -25,7 +25,7 @@ function replayed({ quotaBytes = 2 * MIB, isCompacted = true } = {}) {
 }
 
 test.for([true, false])(
-  'a node starts above its quota only without a compaction (compacted: %s)',
+  'a node that replays more history than its quota starts with a memory alarm only if none was compacted (compacted: %s)',
   async (isCompacted) => {
     const { machine, memory, alarms } = replayed({ isCompacted });
     await reclaimMemoryAtStart(machine, memory, 0);
@@ -34,13 +34,13 @@ test.for([true, false])(
   },
 );
 
-test('a node that catches up on a compaction frees memory faster before it raises the alarm', () => {
+test('a node above its quota that applies a compaction frees the compacted history at once instead of raising the memory alarm', () => {
   const { machine, memory, alarms } = replayed();
   reclaimMemoryOnTick(machine, memory, 0, 4);
   expect(alarms).toEqual([]);
 });
 
-test('well below the quota, freeing compacted memory neither delays the start nor prolongs ticks', async () => {
+test('a node well below its quota frees compacted history gradually, so that neither its start nor its event loop is delayed', async () => {
   const { machine, memory } = replayed({ quotaBytes: 64 * MIB });
   await reclaimMemoryAtStart(machine, memory, 0);
   expect(reclaimMemoryOnTick(machine, memory, 0, 4)).toBe(true);

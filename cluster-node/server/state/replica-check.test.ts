@@ -65,7 +65,7 @@ function nodeAt(
   return { check, logs: check.logs, seen, hear, digest, alarms: () => alarms.list().map(({ kind }) => kind) };
 }
 
-describe('a snapshot that differs from the majority’s, at any slot', () => {
+describe("a node's snapshot whose digest differs from the majority’s", () => {
   const differing = () => {
     const node = nodeAt(26);
     node.check.onSnapshot({ slot: 26, sha256: 'aa' });
@@ -73,14 +73,14 @@ describe('a snapshot that differs from the majority’s, at any slot', () => {
     return node;
   };
 
-  it('is rebuilt once the log is known to agree', () => {
+  it("makes the node rebuild its state once its log is known to agree with the majority's", () => {
     const { hear, seen } = differing();
     expect(seen.rebuilds).toBe(0);
     hear(2, 26);
     expect(seen.rebuilds).toBe(1);
   });
 
-  it('is not rebuilt if the log is known to agree only before its last slots', () => {
+  it('causes no rebuild of the state while the log is known to agree only up to an earlier slot', () => {
     const { check, logs, hear, digest, seen } = nodeAt(25);
     hear(2, 25);
     check.onApplied(26, checksumAt(26));
@@ -91,14 +91,14 @@ describe('a snapshot that differs from the majority’s, at any slot', () => {
     expect(seen.rebuilds).toBe(1);
   });
 
-  it('is kept if the log differs too', () => {
+  it("causes no rebuild of the state if the node's log differs too", () => {
     const { hear, seen, alarms } = differing();
     hear(2, 26, { checksum: 1, outvotes: true });
     expect([seen.rebuilds, seen.oddAt, alarms()]).toEqual([0, 26, ['logDiffers']]);
   });
 });
 
-it('a node compares its log with a peer far ahead once it has caught up, and serves only then', () => {
+it('a node compares log checksums with a peer that is far ahead once it has caught up, and serves clients only then', () => {
   for (const [checksum, standing] of [
     [checksumAt(7), 'agreed'],
     [1, 'inDoubt'],
@@ -112,7 +112,7 @@ it('a node compares its log with a peer far ahead once it has caught up, and ser
   }
 });
 
-it("a state from a peer's snapshot must be confirmed, and the skipped slots are no difference", () => {
+it("a node that installs a peer's snapshot must have its log checksum confirmed again, and the skipped slots do not count as divergence", () => {
   const { check, logs, hear } = nodeAt(5);
   hear(2, 9, { echo: { slot: 5, checksum: checksumAt(5) } });
   check.onInstalled(20, checksumAt(20));
@@ -121,7 +121,7 @@ it("a state from a peer's snapshot must be confirmed, and the skipped slots are 
   expect(logs.standing).toBe('agreed');
 });
 
-it('entries of a peer that was silent are refused until it is compared again, unless this node stalled', () => {
+it('a node refuses log entries from a peer that was silent until their log checksums are compared again, unless the node itself had stalled', () => {
   const { logs, hear } = nodeAt(5);
   const entries = { kind: 'catchUpEntries', fromSlot: 6, entries: [], decidedUpTo: 9, snapshotSlot: 0 } as const;
   expect(logs.admits(2, entries)).toBe(false);
@@ -135,7 +135,7 @@ it('entries of a peer that was silent are refused until it is compared again, un
   expect(logs.admits(2, entries)).toBe(false);
 });
 
-it('a learner does not count towards the majority in a log comparison', () => {
+it("a learner does not count towards the majority that must confirm a node's log checksum", () => {
   const { logs, hear } = nodeAt(5, { configuration: configurationOf(3, 1) });
   hear(2, 5, { checksum: 1 });
   hear(4, 5);
@@ -144,7 +144,7 @@ it('a learner does not count towards the majority in a log comparison', () => {
   expect(logs.standing).toBe('agreed');
 });
 
-it('a node that reaches one of four peers serves if that peer is confirmed under the same leader', () => {
+it("a node that reaches only one of four peers serves clients if its log matches that peer's, which serves under the same leader", () => {
   const { logs, hear } = nodeAt(5, { configuration: configurationOf(5) });
   logs.follow(2050);
   hear(2, 5, { servesUnder: 1026 });
@@ -161,7 +161,7 @@ it('a diverged node keeps its alarm until a majority agrees at the slot where it
   expect([alarms(), seen.oddAt]).toEqual([[], null]);
 });
 
-it('a member whose log differs is remembered, also across a restart, until it agrees at that slot', () => {
+it("a node remembers that a member's log has diverged, also across a restart, until their checksums agree at that slot", () => {
   const first = nodeAt(9);
   first.hear(2, 8, { checksum: 1 });
   expect([...first.seen.differing]).toEqual([[2, 8]]);
@@ -173,7 +173,7 @@ it('a member whose log differs is remembered, also across a restart, until it ag
   expect([...seen.differing]).toEqual([]);
 });
 
-it('requests and empty accepts from a peer that is not compared yet are admitted, but no values', () => {
+it("until a peer's log checksum is compared, a node admits its catch-up requests and empty accepts, but no accepts with values", () => {
   const { logs } = nodeAt(5);
   const entry = { slot: 6, ballot: 1026, value: new Uint8Array(0), digest: 0 };
   const accept = { kind: 'accept', ballot: 1026, decidedUpTo: 5 } as const;
@@ -181,7 +181,7 @@ it('requests and empty accepts from a peer that is not compared yet are admitted
   expect(messages.map((message) => logs.admits(2, message))).toEqual([true, true, false]);
 });
 
-it('a newly connected peer gets the snapshot digest once, and only after the logs are compared', () => {
+it("a node sends its snapshot's digest to a newly connected peer once, and only after their log checksums are compared", () => {
   const { check, hear, seen } = nodeAt(5);
   check.onSnapshot({ slot: 5, sha256: 'aa' });
   seen.digests.length = 0;
@@ -192,7 +192,7 @@ it('a newly connected peer gets the snapshot digest once, and only after the log
   expect(seen.digests).toEqual([{ kind: 'stateDigest', slot: 5, digest: 'aa' }]);
 });
 
-it('a contradicting member is recorded as differing only after 3 s, and not for calling itself diverged', () => {
+it('a member that decided a different value is recorded as diverged only after 3 s, and not merely because it calls itself diverged', () => {
   const { logs, hear, seen } = nodeAt(5);
   logs.onContradicted(2, 6);
   hear(3, 5, { isOdd: true });

@@ -14,7 +14,7 @@ test.for([
   expect(new SnapshotOfferPolicy().offers({ to: 2, fromSlot, snapshot, logBytes })).toBe(isOffered);
 });
 
-test('a member that asks again after a snapshot offer gets the log, until it has passed the snapshot', () => {
+test("a lagging member that asks for entries again after it was offered a snapshot is sent log entries, until it is past that snapshot's slot", () => {
   const offers = new SnapshotOfferPolicy();
   const ask = (to: number, fromSlot: number, slot: number) =>
     offers.offers({ to, fromSlot, snapshot: { ...snapshot, slot }, logBytes: 0 });

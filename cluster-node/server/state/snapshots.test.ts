@@ -55,7 +55,7 @@ async function openSnapshots(deps: Partial<SnapshotManagerDeps> = {}) {
   return { snapshots, audit, done, dataDir, store, alarms };
 }
 
-test('the newest snapshot that falls due during another is written next, and an extra one trims no log', async () => {
+test('of the snapshots that fall due while one is being written, only the newest is written next, and an unscheduled snapshot trims no log', async () => {
   const { snapshots, audit, done, dataDir } = await openSnapshots();
   const machine = new KeyValueMachine(rule);
   const takeAt = (slot: number) =>
@@ -138,21 +138,21 @@ async function withSnapshotsAt(...slots: number[]) {
   return { ...opened, machine };
 }
 
-test('a peer gets an unscheduled snapshot only after a majority has confirmed its content', async () => {
+test('a snapshot taken outside the common schedule is offered to peers only after a majority has reported the same digest', async () => {
   const { snapshots, audit } = await withSnapshotsAt(1024, 1100);
   expect(await offeredSlot(snapshots)).toBe(1024);
   for (const member of [1, 2]) audit.note(member, { slot: 1100, digest: 'ab' }, [1, 2, 3]);
   expect(await offeredSlot(snapshots)).toBe(1100);
 });
 
-test('a peer gets no snapshot that is disputed, or that is newer than it has asked for', async () => {
+test('a peer is sent no snapshot whose digest the members disagree on, or that is newer than it has asked for', async () => {
   const { snapshots, audit } = await withSnapshotsAt(1024, 2048);
   expect([await offeredSlot(snapshots, 2048), await offeredSlot(snapshots, 2047)]).toEqual([2048, 1024]);
   for (const member of [1, 2]) audit.note(member, { slot: 2048, digest: `a${member}` }, [1, 2, 3]);
   expect(await offeredSlot(snapshots)).toBe(1024);
 });
 
-test('a failed snapshot trims nothing and raises an alarm, until a later attempt succeeds', async () => {
+test('a failed snapshot write trims no log and raises an alarm, until a later attempt succeeds', async () => {
   const { snapshots, machine, store, alarms, done } = await withSnapshotsAt(1024);
   const state = { machine, configuration: firstConfiguration([self]) };
   const write = vi.spyOn(store, 'write').mockRejectedValueOnce(new Error('no space'));
@@ -166,7 +166,7 @@ test('a failed snapshot trims nothing and raises an alarm, until a later attempt
   expect([write.mock.calls.length, alarms.list(), done]).toEqual([2, [], ['trim 1024']]);
 });
 
-test("a peer's snapshot is stored and built once it has arrived whole", async () => {
+test('a snapshot fetched from a peer is stored and loaded into a state machine once it has arrived whole', async () => {
   const [peer, { store }] = [await withSnapshotsAt(1024), await openSnapshots()];
   const [offer, bytes] = [peer.snapshots.newest!, readFileSync(peer.store.pathOf(1024))];
   const built: number[] = [];
@@ -195,7 +195,7 @@ async function runningNode() {
   return { ...opened, state, applyUpTo };
 }
 
-test('a snapshot that the node waits for is begun after the one in progress, and is on disk when the wait ends', async () => {
+test('a snapshot that a node needs at once is begun after the one being written, and is on disk when the call returns', async () => {
   const { snapshots, store, state, applyUpTo } = await runningNode();
   applyUpTo(2048);
   snapshots.take(state.machine, state.configuration, {});
@@ -209,14 +209,14 @@ test('a snapshot that the node waits for is begun after the one in progress, and
   expect([begun, await store.slots()]).toEqual([[{ slot: 2050, newestSlot: 2048 }], [2050, 2048]]);
 });
 
-test('a node that waits for a snapshot learns that it failed', async () => {
+test('a caller that waits for a snapshot to be written gets the error if the write fails', async () => {
   const { snapshots, store, state, applyUpTo } = await runningNode();
   vi.spyOn(store, 'write').mockRejectedValueOnce(new Error('no space'));
   applyUpTo(1025);
   await expect(snapshots.takeNow(() => state, vi.fn())).rejects.toThrow('no space');
 });
 
-test('a node that has applied nothing needs no snapshot', async () => {
+test('a node that has applied no log entry writes no snapshot when asked for one', async () => {
   const { snapshots, store } = await openSnapshots();
   const state = { machine: new KeyValueMachine(rule), configuration: firstConfiguration([self]) };
   const onBegin = vi.fn();
@@ -224,7 +224,7 @@ test('a node that has applied nothing needs no snapshot', async () => {
   expect([onBegin.mock.calls, await store.slots()]).toEqual([[[0]], []]);
 });
 
-test('a renewed snapshot waits for a later slot, is written once, and trims nothing', async () => {
+test('a request to replace the newest snapshot waits until a later slot is applied, writes one snapshot, and trims no log', async () => {
   const { snapshots, store, state, applyUpTo, done } = await runningNode();
   const write = vi.spyOn(store, 'write');
   snapshots.renew();
@@ -239,7 +239,7 @@ test('a renewed snapshot waits for a later slot, is written once, and trims noth
   expect([write.mock.calls.map(([{ slot }]) => slot), snapshots.newestSlot, done]).toEqual([[1025], 1025, []]);
 });
 
-test('closing waits for the snapshot in progress and for the fetch', async () => {
+test('closing the snapshot manager waits for the snapshot being written and for the one being fetched from a peer', async () => {
   const [writing, fetching] = [await runningNode(), await openSnapshots()];
   writing.applyUpTo(2048);
   writing.snapshots.take(writing.machine, writing.state.configuration, {});

@@ -4,7 +4,7 @@ import { describeStateAuditFinding, StateAudit, type StateDigest } from './state
 const MEMBERS = [1, 2, 3];
 const at = (slot: number, digest: string): StateDigest => ({ slot, digest });
 
-describe('the comparison of state digests', () => {
+describe("the comparison of the members' state machine digests", () => {
   it('finds nothing while members agree', () => {
     const audit = new StateAudit(1);
     expect(MEMBERS.flatMap((member) => audit.note(member, at(1024, 'aa'), MEMBERS))).toEqual([]);
@@ -40,7 +40,7 @@ describe('the comparison of state digests', () => {
     }
   });
 
-  it('blames no member without a majority of all members', () => {
+  it('blames no member unless a majority of all members shares one digest', () => {
     const two = new StateAudit(1);
     two.note(1, at(1024, 'aa'), [1, 2]);
     expect(two.note(2, at(1024, 'bb'), [1, 2])).toEqual([{ kind: 'split', of: { slot: 1024 } }]);
@@ -49,7 +49,7 @@ describe('the comparison of state digests', () => {
     expect(five.note(2, at(1024, 'bb'), [1, 2, 3, 4, 5])).toEqual([]);
   });
 
-  it('reports a split once, and advises to replace the faulty node', () => {
+  it('reports once that no digest has a majority, and advises to find and replace the faulty node', () => {
     const audit = new StateAudit(1);
     const findings = [1, 2, 3, 3].flatMap((member) => audit.note(member, at(1024, `a${member}`), MEMBERS));
     expect(findings.map((finding) => describeStateAuditFinding(finding, String))).toEqual([
@@ -57,7 +57,7 @@ describe('the comparison of state digests', () => {
     ]);
   });
 
-  it('judges learners by the voters, and does not wait for learners', () => {
+  it("checks a learner's digest against those of the voters, and does not wait for learners", () => {
     const audit = new StateAudit(4);
     audit.note(4, at(1024, 'bb'), MEMBERS);
     audit.note(1, at(1024, 'aa'), MEMBERS);
@@ -78,7 +78,7 @@ describe('the comparison of state digests', () => {
     expect(audit.newest()).toEqual(at(2048, 'aa'));
   });
 
-  it('reports when a differing member agrees again, and when a split is over', () => {
+  it('reports when a differing member agrees again, and when a disagreement without a majority is over', () => {
     const audit = new StateAudit(1);
     for (const [member, digest] of [
       [1, 'aa'],
@@ -110,7 +110,7 @@ describe('the comparison of state digests', () => {
     expect(audit.isDisputed(1024)).toBe(false);
   });
 
-  it('forgets old slots', () => {
+  it('forgets the digests of old slots', () => {
     const audit = new StateAudit(1);
     for (let slot = 1; slot <= 100; slot++) audit.note(1, at(slot, 'aa'), MEMBERS);
     audit.note(2, at(1, 'bb'), MEMBERS);

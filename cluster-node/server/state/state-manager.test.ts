@@ -56,7 +56,7 @@ test.for([
   { slot: 2, isTaken: false },
   { slot: 131_072, isTaken: true },
   { slot: 1_048_576, isTaken: true },
-])('a snapshot is taken at slot $slot: $isTaken', ({ slot, isTaken }) => {
+])('applying slot $slot triggers a scheduled snapshot: $isTaken', ({ slot, isTaken }) => {
   let taken = 0;
   keeperAt(slot - 1, { snapshots: { take: () => taken++, renew: nothing } }).apply(slot, new Uint8Array(0));
   expect(taken).toBe(Number(isTaken));
@@ -69,7 +69,7 @@ test.for([1, 2, 4])('slot %i after slot 2 violates an invariant, and is not appl
 });
 
 test.for([false, true])(
-  'a compaction past a key that was deleted and put again renews the snapshot (loaded: %s)',
+  'a standby takes a new snapshot after compacting past a key that one revision deleted and put again (loaded: %s)',
   async (isLoaded) => {
     let machine = machineAt(0);
     machine.admin.restore({ auth: machine.admin.auth.content(), alarms: [], places: [], standby: NEW_STANDBY });

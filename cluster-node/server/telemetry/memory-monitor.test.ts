@@ -15,7 +15,7 @@ function watching(quotaBytes?: number) {
   return { watch, limits, told, isShortAt };
 }
 
-test('puts are refused before the heap is full, and accepted again only well below the limit', () => {
+test('a node refuses puts before its V8 heap is full, and accepts them again only well below that limit', () => {
   const { watch, told } = watching();
   for (const keys of [500_000, 690_000, 710_000, 690_000, 640_000, 690_000])
     watch.poll({ keys, versions: 800_000, heapBytes: keys * 100, totalBytes: keys * 200 }, 0);
@@ -29,11 +29,11 @@ test('puts are refused before the heap is full, and accepted again only well bel
   expect(watch.quotaBytes).toBe(140_000_000);
 });
 
-test.for([undefined, 4096 * MIB])("the machine's memory limits the store, with a quota of %s", (quotaBytes) => {
+test.for([undefined, 4096 * MIB])('host memory caps the database size, with a quota of %s', (quotaBytes) => {
   expect([690, 710].map(watching(quotaBytes).isShortAt)).toEqual([false, true]);
 });
 
-test("the operator's quota limits the store", () => {
+test('a node refuses puts above the database quota that the operator has set, until the data is well below it', () => {
   const { isShortAt, told } = watching(100 * MIB);
   expect([100, 101, 94, 92].map(isShortAt)).toEqual([false, true, true, false]);
   expect(told[0]?.[1]).toContain('quota is 100 MiB');
@@ -50,7 +50,7 @@ test('the memory alarm is updated with current figures while memory stays short'
   expect(told.map(([, text]) => /of (\d) keys/.exec(text)?.[1])).toEqual(['9', '7']);
 });
 
-test('other processes lower the quota, but never make a small store refuse puts', () => {
+test("memory that other processes use lowers a node's effective database quota, but never makes a small database refuse puts", () => {
   const { isShortAt, limits, told } = watching();
   expect(isShortAt(400)).toBe(false);
   limits.takenBytes = 500 * MIB;
@@ -60,7 +60,7 @@ test('other processes lower the quota, but never make a small store refuse puts'
   expect(isShortAt(70)).toBe(false);
 });
 
-test('the reported quota ignores small changes of the host while the store is far below it', () => {
+test("the database quota that a node reports ignores small changes in the host's free memory while the database is far below it", () => {
   const { watch, limits, isShortAt } = watching();
   const quotaAt = ([taken = 0, stored = 0]: number[]) => {
     limits.takenBytes = taken * MIB;

@@ -30,7 +30,7 @@ test.for<[string, Record<number, number>, number, [string, number] | null]>([
   expect(memory.limit && [memory.limit.name, memory.limit.bytes]).toEqual(limit);
 });
 
-test('a disconnected voter still sets the memory limit, with its full capacity', () => {
+test("a disconnected voter still limits the cluster's database size, by its total memory capacity instead of its last free memory", () => {
   const { memory, connected } = setUp();
   memory.hear(3, { ...room(100), capacityBytes: 200 });
   connected.delete(3);
@@ -38,7 +38,7 @@ test('a disconnected voter still sets the memory limit, with its full capacity',
   expect(memory.limit?.bytes).toBe(200);
 });
 
-test('a memory report is sent after a change, on a new connection, or after five seconds', () => {
+test('a node reports its spare memory to a peer after a notable change, on a new connection, or after five seconds', () => {
   const { memory, sent, connected } = setUp();
   const sentAt = (nowMs: number, spareBytes: number) => {
     memory.exchange(room(spareBytes), 0, nowMs);

@@ -29,7 +29,7 @@ async function warmUpOn({ isServing = () => false, hasCapacity = () => true, loa
   return { ...outcome, scratch: warmUp.scratch, writtenAtMs, endMs: nowMs, cpuMs: cpuMs() };
 }
 
-test('the warm-up completes in the gaps between ten real requests per second', { timeout: 60_000 }, async () => {
+test('the JIT warm-up completes in the gaps between ten real requests per second', { timeout: 60_000 }, async () => {
   const isServing = (nowMs: number) => nowMs % 100 < 20;
   const { isComplete, writtenAtMs } = await warmUpOn({ isServing, load: 0.05, cpuMsPerWrite: 1 });
   expect(isComplete).toBe(true);
@@ -42,25 +42,25 @@ test.for<[string, Host]>([
   ['the node is busy', { load: 0.3 }],
   ['the host is busy', { hasCapacity: () => false }],
   ['the host is busy every other second', { hasCapacity: (nowMs) => nowMs % 2000 < 1000 }],
-])('the warm-up builds nothing and gives up if %s', async ([, host]) => {
+])("a node's JIT warm-up gives up without starting if %s", async ([, host]) => {
   const { scratch, endMs } = await warmUpOn(host);
   expect(scratch).toBeNull();
   expect(endMs).toBeLessThan(30_000);
 });
 
-test('the warm-up pauses while the host is busy', async () => {
+test("a node's JIT warm-up pauses while the host is busy", async () => {
   const { writtenAtMs } = await warmUpOn({ hasCapacity: (nowMs) => nowMs < 10_000 || nowMs > 20_000 });
   expect(new Set(writtenAtMs.map((atMs) => Math.floor(atMs / 10_000)))).toEqual(new Set([0, 2]));
 });
 
-test('the warm-up uses a fifth of a slow core, and still ends within 30 s', async () => {
+test("a node's JIT warm-up uses a fifth of a slow CPU core, and still ends within 30 s", async () => {
   const { isComplete, cpuMs, endMs } = await warmUpOn({});
   expect(isComplete).toBe(false);
   expect(cpuMs / (endMs - 5000)).toBeCloseTo(0.2, 1);
   expect(endMs).toBeLessThan(30_000);
 });
 
-test('the warm-up opens no file, socket or thread', async () => {
+test("a node's JIT warm-up opens no file, socket or thread", async () => {
   const resources = new Set<string>();
   const hook = createHook({ init: (_, type) => void resources.add(type) }).enable();
   await warmUpOn({}).finally(() => hook.disable());
@@ -68,7 +68,7 @@ test('the warm-up opens no file, socket or thread', async () => {
   expect([...resources].filter((type) => /^(FS|FILE|TCP|UDP|PIPE|TLS|WORKER)/.test(type))).toEqual([]);
 });
 
-test('the warm-up leaves no trace in the data or the metrics of other nodes in the process', async () => {
+test("a node's JIT warm-up leaves no trace in the data or the metrics of the real nodes in the process", async () => {
   const tracesIn = (cluster: WarmUpCluster | null) =>
     cluster?.nodes.flatMap(({ port: { machine, meter } }) => [
       machine.revision > 1,

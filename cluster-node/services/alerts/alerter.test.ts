@@ -12,7 +12,7 @@ async function calm(...given: ConstructorParameters<typeof Site>): Promise<Site>
 const lose = (site: Site, ...slots: number[]) => slots.forEach((slot) => site.down.add(slot));
 const bringBack = (site: Site, ...slots: number[]) => slots.forEach((slot) => site.restart(slot));
 
-describe('one problem sends one message, and one when it ends:', () => {
+describe('one problem sends one alert message, and one when it ends:', () => {
   test.each([
     [3, [1, 2]],
     [3, [2, 3]],
@@ -28,7 +28,7 @@ describe('one problem sends one message, and one when it ends:', () => {
     expect(site.told()).toEqual(['beginning noQuorum', 'end noQuorum']);
   });
 
-  test('a node that is down and the lost fault tolerance share their messages, whoever leads', async () => {
+  test('a node that is down and the resulting loss of fault tolerance are sent in the same messages, even if the leader changes', async () => {
     const site = await calm(3);
     lose(site, 1);
     await site.run(100);
@@ -72,7 +72,7 @@ describe('one problem sends one message, and one when it ends:', () => {
     expect(site.told()).toEqual(['beginning hostBad']);
   });
 
-  test('the alarm of a node that no longer answers is not reported as ended', async () => {
+  test("a node's alarm is not reported as resolved just because the node stops answering", async () => {
     const site = await calm(5);
     site.extras.set(2, { alarms: [{ kind: 'snapshotFailed', text: 'no snapshot' }] });
     await site.run(30);
@@ -82,7 +82,7 @@ describe('one problem sends one message, and one when it ends:', () => {
   });
 
   test.each(['logDiffers', 'logsSplit'] as const)(
-    'a node with the alarm %s is reported, and counts for no quorum',
+    'a node with the alarm %s is reported in an alert, and does not count towards the quorum',
     async (kind) => {
       const site = await calm(3);
       site.extras.set(2, { alarms: [{ kind, text: 'its log differs' }] });
@@ -122,7 +122,7 @@ describe('no alert is sent', () => {
     expect(site.told()).toEqual([]);
   });
 
-  test('for an outage that only a node without any network saw', async () => {
+  test('for an outage that was seen only by a node that had lost its whole network', async () => {
     const site = await calm(3);
     site.cut.add('1-2').add('1-3');
     site.takes = (from) => from !== 1;
@@ -133,7 +133,7 @@ describe('no alert is sent', () => {
     expect(site.told()).toEqual([]);
   });
 
-  test('to a new receiver for a problem that ended before it was added', async () => {
+  test('to a newly added alert receiver for a problem that ended before it was added', async () => {
     const site = await calm(3);
     lose(site, 2, 3);
     await site.run(30);
@@ -145,8 +145,8 @@ describe('no alert is sent', () => {
   });
 });
 
-describe('a receiver that fails', () => {
-  test('from one host gets the alert from the next host', async () => {
+describe('an alert receiver that fails', () => {
+  test('for requests from one host gets the alert from the next host', async () => {
     const site = await calm(5);
     site.takes = (from) => from !== 1;
     lose(site, 3, 4, 5);
@@ -195,7 +195,7 @@ describe('a receiver that fails', () => {
   });
 });
 
-test('Alertmanager gets an alert again each minute, and a heartbeat only goes while clients are served', async () => {
+test("Alertmanager gets a firing alert again each minute, and a dead man's switch gets its heartbeat only while clients are served", async () => {
   const site = await calm(3, ['alertmanager', 'heartbeat']);
   await site.run(180);
   expect(site.told('heartbeat')).toHaveLength(4);
@@ -214,8 +214,8 @@ test('Alertmanager gets an alert again each minute, and a heartbeat only goes wh
   expect(site.told('heartbeat')).toHaveLength(5);
 });
 
-describe('a silence', () => {
-  test("of a host hides its node's alerts but no outage, and lasting alerts are sent when it ends", async () => {
+describe('an alert silence', () => {
+  test("of one host hides its node's alerts but no cluster outage, and alerts that still fire are sent when it ends", async () => {
     const site = await calm(3);
     site.configure({ silences: [{ nodeId: 'n-3', untilUnixMs: START_UNIX_MS + 400_000 }] });
     lose(site, 3);
@@ -241,7 +241,7 @@ describe('a silence', () => {
   });
 
   test.each([0, 3])(
-    'for maintenance hides slow reboots whose lock ends %i s after the node is back',
+    'for host maintenance hides the alerts of slow reboots, if the maintenance ends %i s after the node is back',
     async (seconds) => {
       const site = await calm(3);
       for (const rebooted of [3, 2, 1, 3]) {
@@ -258,7 +258,7 @@ describe('a silence', () => {
     },
   );
 
-  test('of the cluster permanently hides alerts that begin and end during it', async () => {
+  test('of the whole cluster hides alerts that begin and end during it, and they are not sent afterwards', async () => {
     const site = await calm(3);
     site.configure({ silences: [{ untilUnixMs: START_UNIX_MS + 200_000 }] });
     lose(site, 2, 3);
@@ -269,7 +269,7 @@ describe('a silence', () => {
   });
 });
 
-test('many long alerts still fit the frame between nodes', async () => {
+test('the alert state that nodes exchange still fits into one peer protocol frame with many long alerts', async () => {
   const site = await calm(9);
   const host = Array.from(
     { length: 6 },
@@ -289,7 +289,7 @@ test('many long alerts still fit the frame between nodes', async () => {
 const [MINUTE, HOUR] = [60_000, 3_600_000];
 const seeds = (process.env['SYNOD_ALERT_SEEDS'] ?? '1').split(',').map(Number);
 
-test.each(seeds)('a day of flapping links and failing receivers sends few messages, seed %i', async (seed) => {
+test.each(seeds)('a day of flapping links and failing receivers sends few alerts, seed %i', async (seed) => {
   const random = new Random(seed);
   const site = await calm(3);
   const outages: { fromMs: number; toMs: number }[] = [];
@@ -368,7 +368,7 @@ describe('a node that hears no other node', () => {
     expect(site.told()).toEqual([]);
   });
 
-  test('still pages if only every second connection succeeds', async () => {
+  test('still pages the operator if only every second connection to the alert receiver succeeds', async () => {
     const site = await calm(3);
     site.takes = () => site.attempts % 2 === 0;
     lose(site, 1, 2);
@@ -376,7 +376,7 @@ describe('a node that hears no other node', () => {
     expect(site.told()).toEqual(['beginning noQuorum']);
   });
 
-  test('still pages through a connection that is always slow', async () => {
+  test('still pages the operator if every connection to the alert receiver is slow', async () => {
     const site = await calm(3);
     site.connectMs = 2000;
     lose(site, 1, 2);

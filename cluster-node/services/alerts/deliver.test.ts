@@ -49,7 +49,7 @@ function mail(port: number, withinMs = PATIENT_MS) {
 
 const answering = (text: string) => serve((socket) => socket.once('data', () => socket.write(text)));
 
-test("a receiver's redirect is not followed, and its response is never quoted in the error", async () => {
+test("alert delivery does not follow a webhook's redirect, and never quotes the webhook's response in its error", async () => {
   const port = await answering(`HTTP/1.1 302 ${SECRET}\r\nLocation: http://127.0.0.1/${SECRET}\r\n\r\n${SECRET}`);
   expect(await post(port)).toBe('it responded with HTTP status 302');
   expect(await post(await answering(`${SECRET}\r\n\r\n`))).toBe('its response is not HTTP (HPE_INVALID_CONSTANT)');
@@ -58,7 +58,7 @@ test("a receiver's redirect is not followed, and its response is never quoted in
   );
 });
 
-test.each(['webhook', 'mail'] as const)('a %s receiver gets no bytes if the alert is held back', async (kind) => {
+test.each(['webhook', 'mail'] as const)('a %s receiver gets no bytes if an alert is withdrawn late', async (kind) => {
   const got = Promise.withResolvers<number>();
   const port = await serve((socket) => socket.on('close', () => got.resolve(socket.bytesRead)).write('220 ready\r\n'));
   const receiver: AlertReceiver =
@@ -75,11 +75,11 @@ test.each(['webhook', 'mail'] as const)('a %s receiver gets no bytes if the aler
   expect([reasonOf(failure), await got.promise]).toEqual([expect.stringContaining('held back'), 0]);
 });
 
-test('a webhook succeeds on status 200 without waiting for the response body', async () => {
+test('alert delivery to a webhook succeeds on status 200 without waiting for the response body', async () => {
   expect(await post(await answering('HTTP/1.1 200 OK\r\nContent-Length: 999999999\r\n\r\n'))).toBeNull();
 });
 
-test('delivery to a silent receiver times out', async () => {
+test('alert delivery times out if the receiver never answers', async () => {
   const port = await serve(() => undefined);
   expect([await post(port, 50), await mail(port, 50)]).toEqual([
     'no response within 50 ms',
@@ -87,7 +87,7 @@ test('delivery to a silent receiver times out', async () => {
   ]);
 });
 
-test('a mail server without STARTTLS never gets the password', async () => {
+test('alert delivery never sends the SMTP password to a mail server without STARTTLS', async () => {
   let heard = '';
   const port = await serve((socket) => {
     socket.write('220 ready\r\n');
@@ -100,7 +100,7 @@ test('a mail server without STARTTLS never gets the password', async () => {
   expect(heard).not.toContain('AUTH');
 });
 
-test('a mail that only some recipients get is reported as partial, not as undelivered', async () => {
+test('an alert mail that only some recipients get is reported as partly delivered, not as undelivered', async () => {
   const port = await serve((socket) => {
     socket.write('220 ready\r\n');
     createInterface({ input: socket })
@@ -125,7 +125,7 @@ test('a mail that only some recipients get is reported as partial, not as undeli
   expect(await mailTo('gone@b')).toMatchObject({ kind: 'undelivered' });
 });
 
-test('a relay may take minutes to greet, and a repeated mail has the same id', async () => {
+test("alert delivery waits minutes for an SMTP relay's greeting, and a repeated mail has the same Message-ID", async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] });
   onTestFinished(() => void vi.useRealTimers());
   const timers = vi.spyOn(globalThis, 'setTimeout');

@@ -4,7 +4,7 @@ import type { Alert } from './alert.ts';
 import { AlertTable } from './alert-table.ts';
 import { AlertDispatcher } from './dispatcher.ts';
 
-test('a recipient that was greylisted gets the mail later, and nobody gets it twice', async () => {
+test('an alert mail reaches a greylisted recipient on a later attempt, and nobody gets it twice', async () => {
   const receiver = { name: 'mail', kind: 'mail', to: ['ann', 'bob'] } as MailReceiver;
   const alert: Partial<Alert> = { key: 'k', round: 1, endedAtUnixMs: null, audience: ['mail'], told: {}, nodeIds: [] };
   const attempts: string[] = [];

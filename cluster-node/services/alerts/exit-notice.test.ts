@@ -30,7 +30,7 @@ const textsOf = (condition: string) =>
     .filter(({ alert }) => alert.condition === condition)
     .map((notice) => alertItemOf(notice, sender).lines.join('\n'));
 
-test("a node's notice gives its peers' alert the error and the advice on its cause", async () => {
+test('a node that exits tells its peers why, and their node-down alert includes its error and advice on the cause', async () => {
   exit([3], diskFailed);
   await site.run(25);
   expect(textsOf('nodeDown')).toEqual([
@@ -40,7 +40,7 @@ test("a node's notice gives its peers' alert the error and the advice on its cau
   ]);
 });
 
-test('the only node that is left reports an outage with the notices of the others', async () => {
+test('the only node left sends a lost-quorum alert with the exit reasons that the other nodes sent as they exited', async () => {
   exit([2, 3], diskFailed);
   await site.run(10);
   const [text] = textsOf('noQuorum');
@@ -48,7 +48,7 @@ test('the only node that is left reports an outage with the notices of the other
   expect(text).toContain(`Last error of node-2 and node-3: ${diskFailed.lastError}`);
 });
 
-test('the alert about a node that could say nothing has only what its peers see, and its error once it returns', async () => {
+test("the alert about a node that died without telling its peers why has only what they see, and the node's own error once it returns", async () => {
   exit([3], null);
   await site.run(25);
   site.restart(3);
@@ -61,14 +61,14 @@ test('the alert about a node that could say nothing has only what its peers see,
   expect(resolved).toContain('Last error of node-3: SIGTRAP');
 });
 
-test('a node that was stopped and stays away gets an alert without a cause', async () => {
+test('the alert about a node that was shut down on request and stays away says so, and gives no advice on a cause', async () => {
   exit([3], { exitReason: 'stopped' });
   await site.run(25);
   expect(textsOf('nodeDown')).toEqual([expect.stringContaining('node-3 shut down on request and has not returned.')]);
   expect(site.messages[0]?.notices.map(({ alert }) => alert.advice)).toEqual([undefined, undefined]);
 });
 
-test('a notice does not explain a later absence of a node that has reported since', async () => {
+test('the exit reason that a node once sent is not quoted in the alert about a later absence, if the node has run in between', async () => {
   exit([3], diskFailed);
   await site.run(2);
   site.restart(3);

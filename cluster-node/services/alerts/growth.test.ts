@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Site } from './site.under-test.ts';
 
-test('a growing database is one alert for the cluster, also across a restart of all nodes', async () => {
+test('a growing database raises one alert for the whole cluster, which a restart of all nodes does not repeat', async () => {
   const site = new Site(3);
   const quota = { bytesPerDay: 2 ** 26, limitBytes: 2 ** 31, fullInMs: 9 * 86_400_000, observedMs: 3 * 86_400_000 };
   for (const growth of [{ quota }, undefined, { quota }, {}]) {

@@ -10,7 +10,7 @@ async function calm(size: number): Promise<Site> {
 
 const notices = (site: Site) => site.messages.flatMap((message) => message.notices);
 
-test('a second client that is refused gets its own alert, with its one reason', async () => {
+test("a second client whose requests are refused gets an alert of its own, which names only that client's reason", async () => {
   const site = await calm(1);
   const failing: ClientLockout[] = [{ client: 'billing', failure: 'rejected', rejection: 'oversizedTransaction' }];
   site.extras.set(1, { serving: { ...CALM_VITALS.serving, failing } });
@@ -24,7 +24,7 @@ test('a second client that is refused gets its own alert, with its one reason', 
   ]);
 });
 
-test.each([20, 200])('a cause that becomes known %i s into an outage is sent once', async (seconds) => {
+test.each([20, 200])('a cause found %i s into an outage is sent as one alert update', async (seconds) => {
   const site = await calm(3);
   site.down.add(1).add(2);
   await site.run(seconds);
@@ -36,7 +36,7 @@ test.each([20, 200])('a cause that becomes known %i s into an outage is sent onc
   ]);
 });
 
-test('an alert that went out without an error is sent once more, however often its error changes', async () => {
+test('an alert first sent without an error text is updated once when an error is known, however often that error changes', async () => {
   const site = await calm(3);
   site.down.add(3);
   await site.run(120);
@@ -52,7 +52,7 @@ test('an alert that went out without an error is sent once more, however often i
   expect(site.messages).toHaveLength(2);
 });
 
-test('a node whose host refuses connections is reported as down, not as silent', async () => {
+test('an alert calls a node down, not unresponsive, if its host refuses connections', async () => {
   const site = await calm(3);
   site.down.add(3);
   site.extras.set(1, { closed: [3] });
@@ -60,7 +60,7 @@ test('a node whose host refuses connections is reported as down, not as silent',
   expect(notices(site).map(({ alert }) => alert.condition)).toEqual(['nodeDown', 'noMargin']);
 });
 
-test('a node that all other hosts refuse reports that it may be cut off, not that they are down', async () => {
+test('a node whose connections all other hosts refuse alerts that it may be cut off, not that the others are down', async () => {
   const site = await calm(3);
   site.down.add(1).add(2);
   site.extras.set(3, { closed: [1, 2] });
@@ -68,7 +68,7 @@ test('a node that all other hosts refuse reports that it may be cut off, not tha
   expect(notices(site).map(({ alert }) => alert.title)).toEqual([expect.stringMatching(/or a node is cut off$/)]);
 });
 
-test('a cut between one node and the others is one alert', async () => {
+test('a network partition between one node and the others sends one alert', async () => {
   const site = await calm(3);
   site.areClientPortsOpen = true;
   site.cut.add('1-3').add('2-3');
@@ -84,7 +84,7 @@ test('a cut between one node and the others is one alert', async () => {
   expect(notices(site)[0]?.alert.advice?.cause).toBe('linkCut');
 });
 
-test('a node that is cut off later gets an alert of its own', async () => {
+test('a second node that is cut off by a later network partition gets an alert of its own', async () => {
   const site = await calm(5);
   site.areClientPortsOpen = true;
   const slots = [1, 2, 3, 4, 5];

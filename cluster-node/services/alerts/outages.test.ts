@@ -31,7 +31,7 @@ async function freeze(site: Site, slots: readonly number[], [seconds, pause, tim
 const ONE_OUTAGE = ['+ orders has no quorum', '- orders had no quorum'];
 const OF_LONE_NODE = ['+ orders has no quorum, or a node is cut off', '- orders had no quorum'];
 
-test('an outage under a leader stays open until something is committed', async () => {
+test('the alert on a lost quorum keeps firing, even though there is a leader, until a write is committed', async () => {
   const site = await calm();
   site.down.add(3);
   site.extras.set(2, { writePendingMs: 9000 });
@@ -45,7 +45,7 @@ test('an outage under a leader stays open until something is committed', async (
   expect(delivered(site)).toEqual(ONE_OUTAGE);
 });
 
-test('an outage that changes its kind, with alarms at all nodes, pages once', async () => {
+test('an outage pages the operator only once, even if its kind changes and all nodes raise alarms', async () => {
   const site = await calm();
   const alarms = [{ kind: 'memoryShort', text: 'full' } as const];
   for (const changes of [{ refusesPuts: true }, { writesTimeOutForMs: 9000 }]) {
@@ -74,7 +74,7 @@ test('writes that time out on slow disks are paged with the slow disks as the ca
   );
 });
 
-test.each([5, 9, 10, 11, 25])('a lost quorum in second %i does not rename an outage at the quota', async (second) => {
+test.each([5, 9, 10, 11, 25])('an alert on a full quota keeps its title if quorum is lost at %i s', async (second) => {
   const site = await calm();
   for (const slot of [1, 2, 3]) site.extras.set(slot, { serving: { ...quiet, refusesPuts: true } });
   await site.run(second);
@@ -83,7 +83,7 @@ test.each([5, 9, 10, 11, 25])('a lost quorum in second %i does not rename an out
   expect(site.alerter(1).status.firing).toMatchObject([{ title: 'orders refuses puts' }]);
 });
 
-test('isolated nodes name only themselves, and their pages share one fingerprint', async () => {
+test("when all nodes are isolated from each other, each one's alert names only itself, and the alerts share one fingerprint for deduplication", async () => {
   const site = await calm();
   site.cut.add('1-2').add('1-3').add('2-3');
   await site.run(30);
@@ -98,7 +98,7 @@ test('isolated nodes name only themselves, and their pages share one fingerprint
   expect(new Set([...items, ...otherKind].map(alertFingerprint)).size).toBe(1);
 });
 
-test('a page names a busy host and an injected fault', async () => {
+test('the alert that pages for an outage mentions a busy host and a deliberately injected fault', async () => {
   const site = await calm();
   site.extras.set(1, { serving: { ...quiet, stalledMs: 9000 }, isHostBusy: true }).set(2, { faults: ['slowDisk'] });
   await site.run(30);
@@ -107,7 +107,7 @@ test('a page names a busy host and an injected fault', async () => {
   );
 });
 
-test('each of several long outages sends its own page', async () => {
+test('each of several long outages pages the operator separately', async () => {
   const site = await calm();
   await freeze(site, [2, 3], [16, 20, 5]);
   expect(delivered(site)).toEqual(Array.from({ length: 5 }, () => OF_LONE_NODE).flat());
@@ -128,7 +128,7 @@ test.each([[[1, 2]], [[2, 3]]])('short outages of %j make one alert, and a long 
 test.each([
   ['one after the other', '0000000011111111', ['end slowDisk']],
   ['in turns', `00000000${'10'.repeat(30)}`, []],
-])('short outages of two causes are each sent once: %s', async (_, order, between) => {
+])('repeated short outages with two causes send one alert per cause: %s', async (_, order, between) => {
   const site = await calm();
   const problems = [{ writePendingMs: 9000 }, { alarms: [{ kind: 'diskFull' as const, text: 'full' }] }];
   for (const which of order) {
@@ -160,7 +160,7 @@ test.each([3, 1])('a flapping node in a cluster of %i sends one warning and no p
 test.each([
   [['1-2', '1-3'], []],
   [['1-2', '1-3', '2-3'], ONE_OUTAGE],
-])('with the peer links %j cut, nodes use the client ports to avoid needless pages', async (links, wanted) => {
+])('with the peer links %j cut, nodes confer over client ports and page only for an outage', async (links, wanted) => {
   const site = await calm();
   site.areClientPortsOpen = true;
   for (const link of links) site.cut.add(link);
@@ -177,14 +177,14 @@ test('a node that is down for just under a minute in every two is reported', asy
   expect(delivered(site, 'warning')[0]).toBe('+ node-3 of orders did not respond on several occasions');
 });
 
-test("one node's full disk sends a warning, but no page", async () => {
+test("one node's full disk sends a warning, but does not page the operator", async () => {
   const site = await calm();
   site.extras.set(3, { alarms: [{ kind: 'diskFull', text: 'full' }] });
   await site.run(30);
   expect([delivered(site), site.told()]).toEqual([[], ['beginning diskFull, beginning noMargin']]);
 });
 
-test('a node whose cable flaps pages nobody', async () => {
+test('a node whose network link keeps going down and up does not page the operator', async () => {
   const site = await calm();
   for (let time = 0; time < 8; time++) {
     site.cut.add('1-2').add('1-3');
@@ -196,7 +196,7 @@ test('a node whose cable flaps pages nobody', async () => {
   expect(delivered(site, 'warning')).toContain('+ node-1 of orders did not respond on several occasions');
 });
 
-test('an outage that flickered does not count towards the next, which gets the advice of its cause', async () => {
+test('an earlier on-and-off outage does not affect the alert on the next outage, which gets the advice for its own cause', async () => {
   const site = await calm();
   await freeze(site, [2, 3], [5, 2, 9]);
   await site.run(120);
@@ -241,7 +241,7 @@ test('corrupted packets that cut off one node after another are one alert, which
   ]);
 });
 
-test('the end of an outage names the same nodes as its beginning, whichever returns first', async () => {
+test('the message that resolves an outage alert names the same nodes as the alert did, whichever node returns first', async () => {
   const site = await calm(5);
   await freeze(site, [3, 4, 5], [40, 0]);
   await freeze(site, [2, 4, 5], [2, 30]);

@@ -29,7 +29,7 @@ test.each([
   ['expired', 'ownCertificate', 'has a certificate problem'],
   ['ownCertificate', 'certificate', 'has a certificate problem'],
   ['refusedByPeer', 'data', 'is refused by other nodes'],
-] as const)('a node with the link problem %s is named in one message', async (own, theirs, says) => {
+] as const)('one alert names the node whose peer connections fail with %s', async (own, theirs, says) => {
   refuse([1], [own, theirs]);
   await site.run(200);
   expect(titles()).toEqual([[`node-1 of orders ${says}`, 'orders tolerates no further failure']]);
@@ -42,7 +42,7 @@ test.each([[[2, 3]], [[1, 2, 3]]])('wrong clocks on %j are reported as an outage
   expect(new Set(sent)).toEqual(new Set(['noQuorum clockBehind']));
 });
 
-test('an alarm that the healthy nodes raise names the node that it is about', async () => {
+test('the alert for an alarm that healthy nodes raise about a peer names that peer, not the nodes that raised it', async () => {
   for (const slot of [1, 2])
     site.extras.set(slot, { alarms: [{ kind: 'peerLog', memberSlot: 3, text: 'it lost records' }] });
   await site.run(100);

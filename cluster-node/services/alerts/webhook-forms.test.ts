@@ -68,13 +68,13 @@ test.for([
   expect(detectWebhookFormat(new URL(`https://${address}`))).toBe(format),
 );
 
-test("a token is sent only in the header that the receiver's settings name", async () => {
+test("an alert webhook's token is sent only in the HTTP header that the receiver's settings name", async () => {
   expect((await post({ bearer: true })).headers?.authorization).toBe('Bearer hush');
   expect((await post({ kind: 'alertmanager', header: 'X-Key' })).headers?.['x-key']).toBe('hush');
   expect(JSON.stringify(await post({}))).not.toContain('hush');
 });
 
-test('a webhook is retried after a short rate limit, and a refusal is reported with its cause', async () => {
+test('an alert webhook is retried after a short rate limit, and a refused delivery is reported with its cause', async () => {
   expect((await post({}, { statuses: [429, 200] })).failure).toBeNull();
   expect((await post({}, { statuses: [401] })).failure?.cause).toBe('token');
   expect((await post({}, { statuses: [400] })).failure?.cause).toBe('wrongFormat');
@@ -88,7 +88,7 @@ test.for(Object.entries(webhookFormatters))("a client's name makes no mention or
   expect(shown).not.toMatch(/<|@all|\]\(|https:|www\./);
 });
 
-test.for(['\n', '\r', '\r\n\n', '\v', '\f', '\x85', '\u2028', '\u2029'])('%j injects no alert line', async (end) => {
+test.for(['\n', '\r', '\r\n\n', '\v', '\f', '\x85', '\u2028', '\u2029'])('%j forges no alert line', async (end) => {
   const bodiesWith = async (text: string) => {
     const site = new Site(1);
     site.extras.set(1, { host: [{ level: 'bad', subject: text, text, nextStep: text }] });

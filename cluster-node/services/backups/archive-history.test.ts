@@ -158,8 +158,8 @@ async function begun(store: BackupStorage): Promise<Node> {
 describe.for([
   { where: 'a directory', open: directory },
   { where: 'S3', open: bucket },
-])('an archive in $where', ({ open }) => {
-  it.for([2, 10, 20])('gets a new history if a rolled-back node writes %i slots where it had 10', async (slots) => {
+])('the archive of backups and log segments in $where', ({ open }) => {
+  it.for([2, 10, 20])('branches off if a rolled-back node writes %i slots where it had 10', async (slots) => {
     const node = await begun(await open());
     const restore = node.copyDisk();
     await node.write(10).archive();
@@ -174,7 +174,7 @@ describe.for([
   });
 });
 
-it('a fork of the archive is found inside a segment, and before the newest backup', async () => {
+it('a node whose disk was rolled back finds where its log forks from the backup archive, even inside a segment or before the newest backup', async () => {
   const node = await begun(await directory());
   const restore = node.write(2).copyDisk();
   await node.write(3).archive();
@@ -185,7 +185,7 @@ it('a fork of the archive is found inside a segment, and before the newest backu
   expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-27', '5-12 discarded']]);
 });
 
-it('a fork is found among backups without a log, and later backups stay in the new history', async () => {
+it("a rolled-back node's fork from the backup archive is found without any archived log, and later backups stay on the new branch", async () => {
   const node = new Node(await directory());
   await node.backUp();
   const restore = node.copyDisk();
@@ -202,7 +202,7 @@ it.for([
   ['the first history', ['1-6', '5-15 discarded', '5-12 discarded']],
   ['the second history', ['1-9', '5-15 discarded', '8-12 discarded']],
   ['the discarded history', ['1-16', '5-12 discarded']],
-] as const)('an archive can fork a second time, to a state of %s', async ([state, periods]) => {
+] as const)('the backup archive can fork again, to a state of %s', async ([state, periods]) => {
   const node = await begun(await directory());
   const ofFirst = node.copyDisk();
   await node.write(10).archive();
@@ -221,7 +221,7 @@ it.for([
   expect([await node.verify(), await node.periods()]).toEqual(['same', periods]);
 });
 
-it('a node that is behind is not taken for a fork, and takes no backup without a quorum', async () => {
+it('a node that merely lags behind the backup archive is not taken for rolled back, and takes no backup without a quorum', async () => {
   const node = await begun(await directory());
   const behind = node.copyDisk();
   await node.write(3).archive();
@@ -232,7 +232,7 @@ it('a node that is behind is not taken for a fork, and takes no backup without a
   expect(await node.verify()).toBe('same');
 });
 
-it('an archive that cannot be compared is continued, but verified only from the next backup on', async () => {
+it('a log archive whose last checksum the node no longer knows is continued, but counts as verified only from the next backup on', async () => {
   const node = await begun(await directory());
   node.write(3).firstKnownSlot = 6;
   expect([await node.archive(), await node.verify()]).toEqual([true, 'notJoined']);
@@ -242,7 +242,7 @@ it('an archive that cannot be compared is continued, but verified only from the 
   expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-5', '5-8 unverified', '8-10']]);
 });
 
-it('no restorable period spans a fork that cannot be detected, also after receipts were pruned', async () => {
+it("no point-in-time restore range spans an undetectable rollback of the cluster, even after the segments' upload receipts were pruned", async () => {
   const node = await begun(await directory());
   const restore = node.copyDisk();
   await node.write(3).archive();
@@ -257,7 +257,7 @@ it('no restorable period spans a fork that cannot be detected, also after receip
   expect(await node.periods()).toEqual(['1-8', '8-16 unverified', '16-17']);
 });
 
-it('no fork is reported after an upgrade with encrypted segments', async () => {
+it('an upgrade does not make a node report that its log has forked from an archive of encrypted log segments', async () => {
   const node = await begun(await directory());
   await node.write(3).append(5, { hasLink: false });
   await node.write(1).archive();
@@ -266,7 +266,7 @@ it('no fork is reported after an upgrade with encrypted segments', async () => {
   expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-8', '8-9 unverified', '9-10']]);
 });
 
-it('two segments whose checksums disagree are a fork, even if the node has forgotten its checksums', async () => {
+it('two archived log segments whose checksums disagree count as a forked history, even if the node has forgotten its own checksums', async () => {
   const node = await begun(await directory());
   const restore = node.copyDisk();
   await node.write(3).archive();
@@ -278,7 +278,7 @@ it('two segments whose checksums disagree are a fork, even if the node has forgo
   expect([await node.verify(), await node.periods()]).toEqual(['same', ['1-16', '1-8 discarded']]);
 });
 
-it('a segment that contradicts the newest backup is a fork, even if the node has no checksums left', async () => {
+it('an archived log segment that contradicts the newest backup counts as a forked history, even if the node has no checksums left', async () => {
   const node = await begun(await directory());
   const restore = node.copyDisk();
   await node.write(3).backUp();
@@ -288,7 +288,7 @@ it('a segment that contradicts the newest backup is a fork, even if the node has
   expect(await node.archive()).toBe(false);
 });
 
-it("a backup of the discarded history is not the fork's shared point, although the node still has it", async () => {
+it('after a disk rollback, a backup of the discarded writes is not taken for the last common state, although the node still has that backup', async () => {
   const node = await begun(await directory());
   const restore = node.copyDisk();
   await node.write(3).backUp();
@@ -309,7 +309,7 @@ async function forked(): Promise<Node> {
   return node;
 }
 
-it('the archive stays in the new history after a downgrade and a second upgrade', async () => {
+it('a backup archive that forked after a disk rollback stays on the new branch through a downgrade and a second upgrade', async () => {
   const node = await forked();
   await node.backUp({ isOldRelease: true });
   await node.write(5).append(7, { hasLink: false });
@@ -334,7 +334,7 @@ function failReads({ store, disk }: Node, { code, times }: { code: string; times
   };
 }
 
-it('an upload fails after one failed read, instead of going back to the discarded history', async () => {
+it('a backup upload to a forked archive fails if one read of the archive fails, instead of continuing the discarded branch', async () => {
   const node = await forked();
   failReads(node, { code: 'EIO', times: 1 });
   await expect(node.backUp()).rejects.toThrow('EIO');
@@ -353,7 +353,7 @@ it.for([
   expect(await node.verify()).toBe('same');
 });
 
-it('a backup whose metadata cannot be read is kept, because it may begin a history', async () => {
+it('a backup whose metadata cannot be read is not pruned, because it may begin a new branch of a forked archive', async () => {
   const node = await forked();
   const [{ name }, older] = node.disk.notes as [BackupMetadata, BackupMetadata];
   const first = parseBackupName(name) as ParsedBackupName;
@@ -362,7 +362,7 @@ it('a backup whose metadata cannot be read is kept, because it may begin a histo
   );
 });
 
-it('a segment is joined to one that these nodes wrote, even if they have forgotten its checksum', async () => {
+it("a new archived log segment is verified to continue one that this cluster uploaded, even if the nodes no longer keep that slot's checksum", async () => {
   const node = await begun(await directory());
   const [{ log: written }, ownLog] = [await findArchiveResumePoints(node, 0), node.log];
   node.write(3).firstKnownSlot = 6;
@@ -370,7 +370,7 @@ it('a segment is joined to one that these nodes wrote, even if they have forgott
   expect([await node.archive(), await node.verify()]).toEqual([true, 'same']);
 });
 
-it('a fork is detected from the checksum in an unencrypted segment of an earlier release', async () => {
+it('a log that forks from the backup archive is detected from the checksum in an unencrypted segment of an earlier release', async () => {
   const node = await begun(await directory());
   const restore = node.copyDisk();
   await node.write(3).archive({ hasLink: false, isEncrypted: false });
@@ -378,7 +378,7 @@ it('a fork is detected from the checksum in an unencrypted segment of an earlier
   expect(await restore().write(5).archive()).toBe(false);
 });
 
-it('a segment that follows by its slots but not by its checksum breaks the chain', async () => {
+it('an archived log segment that follows its predecessor by slot numbers but not by checksum breaks the restorable chain', async () => {
   const node = await begun(await directory());
   const segment = { generationId: CLUSTER, firstSlot: 5, lastSlot: 5, revision: 6, untilUnixMs: 9000 };
   const sender = { sentBy: 1, keyId: 'none', link: { before: 1, after: 2 } };
@@ -386,7 +386,7 @@ it('a segment that follows by its slots but not by its checksum breaks the chain
   expect(await node.verify()).toBe('broken');
 });
 
-it('the backups on both sides of a fork are kept for as long as an older backup is kept', async () => {
+it('pruning keeps the backups on both branches of a forked archive for as long as it keeps an older backup', async () => {
   const node = await begun(await directory());
   const restore = node.copyDisk();
   for (let count = 0; count < 2; count++) await node.write(1).backUp();
@@ -401,7 +401,7 @@ it('the backups on both sides of a fork are kept for as long as an older backup 
   expect(await deleted(names.slice(0, 5))).toEqual(names.slice(0, 5));
 });
 
-it("an archive without segments may start at an earlier backup of the node's own log", async () => {
+it('log archiving may begin at an earlier backup whose checksum the node still knows, but only while no log segment is archived yet', async () => {
   const node = new Node(await directory());
   for (let count = 0; count < 3; count++) await node.write(2).backUp();
   const earlier = async () => (await findArchiveResumePoints(node, 0)).earlier?.map(({ slot }) => slot);

@@ -148,7 +148,7 @@ async function begun(): Promise<Site> {
   return site;
 }
 
-it('the archiver asks for a first backup at once, and a follower then uploads the log twice a minute', async () => {
+it('the log archiver asks for a first backup at once, and a follower then uploads the log twice a minute', async () => {
   const site = new Site();
   expect(await site.pass(HOUR)).toBeLessThanOrEqual(31 * SECOND);
   expect(site.shape).toEqual(WHOLE);
@@ -159,7 +159,7 @@ it('the archiver asks for a first backup at once, and a follower then uploads th
   expect(site.alerts).toEqual([]);
 });
 
-it('the archiver sends little while idle, and uploads the first write after that at once', async () => {
+it('the log archiver uploads only a few empty segments while the cluster is idle, and uploads the next write at once', async () => {
   const site = await begun();
   site.isWritten = false;
   await site.pass(MINUTE);
@@ -188,7 +188,7 @@ it.each([1, 2, 3])('the archive lags under a minute through kills and leader cha
   expect(site.alerts).toEqual([]);
 });
 
-it('the archiver names the waiting call while its destination hangs for 90 s, with one alert that ends', async () => {
+it('while the backup destination hangs for 90 s, the log archiver reports which write it waits for, in one alert that later resolves', async () => {
   const site = await begun();
   site.hang = Promise.withResolvers();
   await site.pass(100 * SECOND);
@@ -199,7 +199,7 @@ it('the archiver names the waiting call while its destination hangs for 90 s, wi
   expect(site.alerts).toEqual(['backupFailed', null]);
 });
 
-it('the archiver catches up after an outage in segments of bounded size, with one alert that ends', async () => {
+it('after an outage of the backup destination, the log archiver catches up in segments of bounded size, with one alert that resolves', async () => {
   const site = await begun();
   [site.isStoreUp, site.slotBytes] = [false, 2 ** 18];
   await site.pass(20 * MINUTE);
@@ -214,7 +214,7 @@ it('the archiver catches up after an outage in segments of bounded size, with on
   expect(site.alerts).toEqual(['backupFailed', null]);
 });
 
-it('the archiver reports the gap of a long outage, and closes it with one backup afterwards', async () => {
+it('the log archiver reports the gap that a long outage leaves in the archived log, and closes it with one backup afterwards', async () => {
   const site = await begun();
   site.isStoreUp = false;
   await site.pass(HOUR);
@@ -226,14 +226,14 @@ it('the archiver reports the gap of a long outage, and closes it with one backup
   expect(site.alerts).toEqual(['backupFailed', null]);
 });
 
-it('another node archives the log if one node cannot reach the destination', async () => {
+it('another node archives the log if one node cannot reach the backup destination', async () => {
   const site = await begun();
   site.host(2).reachesStore = false;
   expect(await site.pass(62 * MINUTE)).toBeLessThan(40 * SECOND);
   expect([site.shape, site.alerts]).toEqual([WHOLE, []]);
 });
 
-it('a node whose log is in doubt, or whose duties are outdated, archives nothing', async () => {
+it('a node archives no log while its log may have diverged, or its backup settings are outdated', async () => {
   const site = await begun();
   const senders = async () => {
     const before = site.pieces.length;
@@ -248,7 +248,7 @@ it('a node whose log is in doubt, or whose duties are outdated, archives nothing
   expect(await senders()).toEqual([1]);
 });
 
-it('the archive begins anew in a destination that has lost its files, or in another destination', async () => {
+it('log archiving starts over if the backup destination has lost its files, or is changed to another one', async () => {
   const site = await begun();
   [site.backups, site.pieces] = [[], []];
   await site.pass(11 * MINUTE);
@@ -258,7 +258,7 @@ it('the archive begins anew in a destination that has lost its files, or in anot
   expect(site.shape).toEqual(WHOLE);
 });
 
-it('the archiver asks for backups less and less often if they do not close the gap', async () => {
+it('the log archiver asks for backups less and less often if they do not close the gap in the archived log', async () => {
   const site = await begun();
   site.mostKeptSlots = -1;
   await site.pass(HOUR);
@@ -267,7 +267,7 @@ it('the archiver asks for backups less and less often if they do not close the g
   expect(site.alerts[0]).toBe('backupOverdue');
 });
 
-it('the archiver raises no alert for a slow first backup or lost quorum, and keeps no log if disabled', async () => {
+it('the log archiver raises no alert for a slow first backup or a lost quorum, and holds back no log trimming if it is disabled', async () => {
   const site = new Site();
   site.takesBackups = false;
   await site.pass(10 * MINUTE);
@@ -283,14 +283,14 @@ it('the archiver raises no alert for a slow first backup or lost quorum, and kee
   expect(site.host(1).firstSlot).toBe(site.slot + 1);
 });
 
-it('a stopping node uploads the end of its log, dated no later than a quorum has confirmed', async () => {
+it('a stopping node archives the end of its log, with a timestamp no later than the last one that a quorum has confirmed', async () => {
   const site = await begun();
   const { lastSlot, untilUnixMs } = site.pieces.at(-1) as ArchivedSegment;
   await site.host(1).shipper?.sendTail({ slot: site.slot, revision: site.slot + 1, checksum: 0, untilUnixMs: 0 });
   expect(site.pieces.at(-1)).toMatchObject({ by: 1, firstSlot: lastSlot + 1, lastSlot: site.slot, untilUnixMs });
 });
 
-it('a node that stops just after its start uploads the end of its log', async () => {
+it('a node that stops just after its start still uploads the end of its log to the backup destination', async () => {
   const site = await begun();
   const { lastSlot } = site.pieces.at(-1) as ArchivedSegment;
   for (const slot of [2, 3]) site.host(slot).shipper = null;
@@ -299,7 +299,7 @@ it('a node that stops just after its start uploads the end of its log', async ()
   expect(site.pieces.at(-1)).toMatchObject({ by: 1, firstSlot: lastSlot + 1, lastSlot: site.slot });
 });
 
-it("the upload of the log's end fails with a reason until a new peer has reported its settings", async () => {
+it('a stopping node refuses to archive the end of its log until a newly connected peer has shown that it has no newer backup settings', async () => {
   const site = await begun();
   site.start(1);
   const { shipper } = site.host(1);

@@ -81,8 +81,8 @@ const harms: [what: string, kind: string, Harm][] = [
 describe.for([
   { where: 'a directory', open: async () => directory() },
   { where: 'S3', open: bucket },
-])('the check of a backup chain in $where', ({ open }) => {
-  it('finds the end of the chain and its last writer', async () => {
+])('the check of a backup and its archived log segments in $where', ({ open }) => {
+  it('finds the last slot that can be restored, and the node that uploaded it', async () => {
     const store = await open();
     expect(await check(store)).toEqual({ kind: 'empty' });
     const chain = await fill(store);
@@ -98,7 +98,7 @@ describe.for([
     expect(await check(store, chain)).toMatchObject({ kind: 'intact', chain: { end: { slot: 4 } } });
   });
 
-  it('deletes only the receipts from before a backup', async () => {
+  it("deletes only the segments' upload receipts that predate a backup, and no segment", async () => {
     const store = await open();
     await fill(store);
     const previous = await backUp(store, 3);
@@ -108,7 +108,7 @@ describe.for([
   });
 });
 
-it.for(['backup', 'segment'])('the chain check reads the content of a %s only once', async (file) => {
+it.for(['backup', 'segment'])("repeated archive checks read a %s's content only once", async (file) => {
   const store = directory();
   const chain = await fill(store);
   writeFileSync(join(store.location, file === 'backup' ? chain.backup : segment(2)), 'bites');
@@ -131,14 +131,14 @@ it.for([
   expect(new Set(files.map(({ mode }) => (mode & 0o777).toString(8)))).toEqual(new Set([ofFiles]));
 });
 
-it('a group that may only read the destination gets no right to delete segments', async () => {
+it('a Unix group that may only read the backup folder gets no right to delete archived log segments', async () => {
   const store = directory();
   chmodSync(store.location, 0o2750);
   await fill(store);
   expect(statSync(join(store.location, `${CLUSTER}.log`)).mode & 0o777).toBe(0o750);
 });
 
-it('a segment that another node has replaced before it was read back is kept', async () => {
+it('an archived log segment is not deleted as corrupt if another node has replaced it before its uploader read it back', async () => {
   const store = directory();
   await fill(store);
   const overtaken = new FolderBackupStorage(store.location);

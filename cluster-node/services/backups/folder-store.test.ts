@@ -13,7 +13,7 @@ function backupAt(createdAtUnixMs: number, clusterId = CLUSTER) {
 
 const [older, newer] = [backupAt(1000), backupAt(2000)];
 
-it('the stale files of a destination are those of interrupted jobs, and never foreign files', () => {
+it('only leftovers of interrupted backup jobs count as stale files in a backup folder, and never files of other programs', () => {
   const left = [older.name, `${newer.name}.0123abcd.part`];
   expect(staleBackupFiles([...left, 'by-hand.backup', backupAt(0, 'c-other001').name], CLUSTER, [])).toEqual(left);
 });
@@ -23,13 +23,13 @@ it('a backup whose metadata cannot be read is kept until a newer backup is intac
   expect([[], [older], [newer]].map((good) => staleBackupFiles(names, CLUSTER, good))).toEqual([[], [], [older.name]]);
 });
 
-it('a missing folder is listed as empty, but not if the whole destination is missing', async () => {
+it('a missing subfolder of a backup destination is listed as empty, but not if the whole destination is missing', async () => {
   const path = temporaryDisk();
   expect(await new FolderBackupStorage(path).namesIn('segments')).toEqual([]);
   await expect(new FolderBackupStorage(join(path, 'unmounted')).namesIn('segments')).rejects.toThrow('ENOENT');
 });
 
-it('listing an unreadable folder fails instead of returning no files', async () => {
+it('listing an unreadable backup folder fails instead of returning no files', async () => {
   const store = new FolderBackupStorage(temporaryDisk());
   void failOnce('readdir', '/segments', 'EIO');
   await expect(store.namesIn('segments')).rejects.toThrow('EIO');

@@ -76,7 +76,7 @@ test('a backup reaches the destination, is listed there, and is read back whole'
   expect([read.length, note.snapshotBytes, read.includes(SECRET)]).toEqual([note.fileBytes, SECRET.length, true]);
 });
 
-test('with a recipient, backups and segments are stored only encrypted', async () => {
+test('with an encryption key configured, backups and archived log segments are stored only encrypted', async () => {
   const note = await take(0, { recipients: [recipient] });
   await sendSegment({ recipients: [recipient] });
   for (const file of [readFileSync(join(own.folder, note.name)), storedSegment(true)])
@@ -95,7 +95,7 @@ test("pruning keeps the newest backups, other clusters' backups and foreign file
   expect(stored()).toEqual(['notes.txt', ...filesOf(foreign, ...notes.slice(0, 3))].sort());
 });
 
-test('a backup that the destination has lost is sent again, or else no longer listed', async () => {
+test('a backup that has vanished from the backup destination is uploaded again, or else is no longer listed', async () => {
   const [newest, lost, kept] = [await take(1), await take(2), await take(3)];
   await send(newest, lost, kept);
   for (const { name } of [newest, lost]) rmSync(join(store.path, name));
@@ -103,7 +103,7 @@ test('a backup that the destination has lost is sent again, or else no longer li
   expect(stored()).toEqual(filesOf(newest, kept));
 });
 
-test('nothing is pruned if the newest backup is damaged, and a damaged older one is left out', async () => {
+test('no backup is pruned if the newest one is damaged, and a damaged older backup is left out', async () => {
   const [newest, ...older] = [await take(0.5), await take(1), await take(2), await take(3)];
   await send(...older);
   writeFileSync(join(own.folder, newest.name), Buffer.alloc(newest.fileBytes));
@@ -114,14 +114,14 @@ test('nothing is pruned if the newest backup is damaged, and a damaged older one
   expect(stored()).toEqual(filesOf(next, ...older.slice(0, 2)));
 });
 
-test('a segment is stored unchanged, and not at all if its input is incomplete', async () => {
+test('an archived log segment is stored unchanged, and not at all if its input is incomplete', async () => {
   await expect(sendSegment({}, [])).rejects.toThrow('incomplete');
   expect(() => storedSegment(false)).toThrow('ENOENT');
   await sendSegment();
   expect(storedSegment(false)).toEqual(SECRET);
 });
 
-test('a later segment is refused where the earlier ones are missing, as under an empty mount point', async () => {
+test('a later log segment is not archived to a folder that lacks the earlier ones, such as an empty mount point', async () => {
   await expect(sendSegment({ isFirst: false })).rejects.toThrow('check its mount');
   mkdirSync(join(store.path, `${CLUSTER}.log`));
   await sendSegment({ isFirst: false });
@@ -129,12 +129,12 @@ test('a later segment is refused where the earlier ones are missing, as under an
   await expect(sendSegment()).rejects.toThrow('does not exist');
 });
 
-test("a destination on the log's disk may not use the space that is reserved for the log", async () => {
+test("a backup folder on the same disk as the node's log may not use the space that is reserved for the log", async () => {
   own.keepFreeBytes = Number.MAX_SAFE_INTEGER;
   await expect(sendSegment()).rejects.toThrow('reserved for the log');
 });
 
-test("a job's input is split after its first line, wherever the chunks end", async () => {
+test("a backup job's input stream is split into its first line and the rest, wherever the chunks end", async () => {
   const { line, rest } = await splitOffFirstLine(
     Readable.from(['{"a"', '}\nb\n', 'c'].map((text) => Buffer.from(text))),
   );

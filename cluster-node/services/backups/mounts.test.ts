@@ -16,7 +16,7 @@ it.each([
   expect(findMissingMount(path, { fstab, mounts: `/dev/sda / ext4 rw\n${mounted}\n` })).toBe(missing);
 });
 
-it('a missing mount is detected even if fstab lists it before the root file system', () => {
+it("a backup folder's unmounted file system is detected even if fstab lists it before the root file system", () => {
   const tables = { fstab: 'nas:/export /mnt/nas nfs\nUUID=1 / ext4 defaults\n', mounts: '/dev/sda / ext4 rw\n' };
   expect(findMissingMount('/mnt/nas/orders', tables)).toBe('/mnt/nas');
 });

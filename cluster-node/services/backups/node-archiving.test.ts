@@ -52,18 +52,18 @@ test.for([
   ["ends in this node's log", { slot: 10, checksum: 1010 }, SENT],
   ['has another checksum at its end', { slot: 10, checksum: 7 }, FORKED],
   ["ends after this node's log", { slot: 21 }, FORKED],
-] as const)('a node continues an archive only if it is its own: one that %s', async ([, end, outcome]) => {
+] as const)("a node extends only its own cluster's log archive; given one that %s", async ([, end, outcome]) => {
   const { archiver, failures } = nodeThatHeard(end);
   await archiver.tick();
   expect(failures).toEqual([expect.stringContaining(outcome)]);
 });
 
-test('a stopping node does not continue a forked archive', async () => {
+test('a stopping node appends nothing to a log archive whose checksum contradicts its own log', async () => {
   const { deps, archiver } = nodeThatHeard({ slot: 10, checksum: 7 });
   await expect(prepareFinalSegment(deps, archiver)()).rejects.toThrow(FORKED);
 });
 
-test("a stopping node's last segment reaches from the archive's end to all that it has applied", async () => {
+test("a stopping node archives a last log segment that reaches from the archive's end to the last slot that it has applied", async () => {
   const bytesBetween = vi.fn(() => 100);
   const log = { firstSlot: 1, bytesBetween, readEntries: async () => [] };
   const { deps, archiver } = nodeThatHeard({ slot: 10, checksum: 1010 }, { log });
@@ -75,7 +75,7 @@ test.for([
   [true, false, SENT],
   [false, true, SENT],
   [false, false, 'nothing'],
-] as const)('a node whose log was agreed (%s) or is agreed (%s) at its stop sends: %s', async ([was, is, outcome]) => {
+] as const)('with its log confirmed before (%s) or at (%s) a stop, a node archives: %s', async ([was, is, outcome]) => {
   let isAgreed: boolean = was;
   const { deps, archiver } = nodeThatHeard({ slot: 10, checksum: 1010 }, { isAgreed: () => isAgreed });
   const sendTail = prepareFinalSegment(deps, archiver);

@@ -145,7 +145,7 @@ function startFromSeed(firstWriteUnixMs: number) {
   return { path, ...startNode({ duties, secrets: {} }, [], { seed }) };
 }
 
-test("a generation's first backup is its seed, dated before the first write, and the archive has all later writes", async () => {
+test("a restored cluster's first backup is the snapshot that it started from, dated before the first write, and all later writes are archived", async () => {
   const firstWriteUnixMs = Date.now() - 1;
   const { path, backups } = startFromSeed(firstWriteUnixMs);
   const segments = () => globSync('*/**', { cwd: path }).flatMap((name) => parseArchivedSegmentName(name) ?? []);
@@ -155,7 +155,7 @@ test("a generation's first backup is its seed, dated before the first write, and
   expect(JSON.parse(readFileSync(oldest, 'utf8'))).toMatchObject({ slot: 2, createdAtUnixMs: firstWriteUnixMs - 1 });
 });
 
-test('a restored or recovered cluster takes its first backup only after its commit', async () => {
+test('a restored or recovered cluster takes its first backup only once the restore or recovery is committed', async () => {
   const { node, backups, dataDir, redefine } = startNode({ duties: { revision: 1 }, secrets: {} });
   const taken = () => globSync('**/*.backup.json', { cwd: dataDir });
   let checks = 0;
@@ -166,13 +166,13 @@ test('a restored or recovered cluster takes its first backup only after its comm
   await until('the backup', () => (redefine(0), backups.schedule(), taken().length > 0), 120_000);
 });
 
-test('a backup that an operator asks for has the latest writes, even while the seed is held', async () => {
+test('a backup that an operator asks for has the latest writes, even while a restored cluster still holds its starting snapshot for a backup', async () => {
   const { backups } = startFromSeed(Date.now());
   await backups.test({ testId: 't', timeoutMs: 0 });
   expect(await until('the backup', () => backups.report().sent, 120_000)).toMatchObject({ revision: 5 });
 });
 
-test("a standby's node asks its source before each write, and sends nothing once the source has other settings", async () => {
+test("a standby cluster's node checks with its source cluster before each backup upload, and uploads nothing once their settings differ", async () => {
   const path = temporaryDisk();
   const asked = { isSame: true, refused: 0 };
   const source = {
@@ -206,14 +206,14 @@ async function startArchiving() {
   return { ...started, files, archivedUpTo };
 }
 
-test('a node archives the end of its log when a promotion freezes it, and nothing at a later stop', async () => {
+test("a node archives the end of its log when its cluster is frozen for a standby's promotion, and archives nothing at a later stop", async () => {
   const { node, backups, archivedUpTo } = await startArchiving();
   Object.assign(node, { slot: 8, freeze: 'promoting' });
   await until('the last segment', () => (backups.schedule(), archivedUpTo() === 8), 120_000);
   expect(backups.prepareStop()).toBeNull();
 });
 
-test('a source that may have been replaced keeps a new backup to itself, and sends it once its standby calls', async () => {
+test('a cluster whose standby may have taken over keeps a new backup on its own disk, and uploads it once the standby makes contact', async () => {
   const { node, backups, files, dataDir, redefine } = await startArchiving();
   const before = files();
   Object.assign(node, { slot: 8, aheadMs: ARCHIVE_INTERVAL_MS, awaitsStandby: true });
@@ -226,7 +226,7 @@ test('a source that may have been replaced keeps a new backup to itself, and sen
   await until('the upload', () => (backups.schedule(), backups.report().sent?.revision === 8), 120_000);
 });
 
-test('a replaced cluster keeps its backups and its log to itself, unless a console asks for a backup', async () => {
+test('a cluster that its promoted standby has replaced uploads no backups and no log, unless the operator asks for a backup', async () => {
   const { node, backups, files, dataDir, redefine } = await startArchiving();
   const before = files();
   Object.assign(node, { slot: 8, aheadMs: ARCHIVE_INTERVAL_MS, freeze: 'replaced' });
@@ -240,7 +240,7 @@ test('a replaced cluster keeps its backups and its log to itself, unless a conso
   expect(backups.report().sent).toMatchObject({ revision: 8 });
 });
 
-test('a node that cannot read its duties keeps its whole log, and takes no backup, which might be unencrypted', async () => {
+test('a node that cannot read its backup settings keeps its whole log, and takes no backup, which might be unencrypted', async () => {
   const { node, backups, dataDir } = startNode(null);
   const result = await backups.test({ testId: 't', timeoutMs: 60_000 });
   backups.schedule();
@@ -248,7 +248,7 @@ test('a node that cannot read its duties keeps its whole log, and takes no backu
   expect([node.keptFrom, globSync('**/*.backup', { cwd: dataDir })]).toEqual([1, []]);
 });
 
-test('a node answers only a member about its backups, and a member accepts only the node that it asked', async () => {
+test('a node answers requests about its backups only from members, and the asking member accepts an answer only from the node that it asked', async () => {
   const [self, member, stranger] = [exampleMember(1), exampleMember(2), exampleMember(3)];
   const { backups } = startNode({ duties: { revision: 1 }, secrets: {} }, [member]);
   const authority = await createCertificateAuthority(CLUSTER, Date.now());

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { NodeBackupVerification } from './node-verification.ts';
 
-it('a node verifies the configured destination, and reports a problem as lasting after two minutes', async () => {
+it('a node checks the configured backup destination, and marks an unreadable one as a lasting problem after two minutes', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const unavailable = (): never => {

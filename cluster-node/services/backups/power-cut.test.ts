@@ -28,7 +28,7 @@ test.for([
   for await (const restart of run.restarts(job)) await restart.cutEverywhere(check);
 });
 
-test('a large backup is synced in steps, so that it does not delay the log', async () => {
+test("a large backup file is fsynced in steps, so that it does not delay the fsyncs of the node's log", async () => {
   const root = temporaryDisk();
   const parts = Array.from({ length: 6 }, () => Buffer.alloc(1 << 19));
   const run = await record(root, null, () => new FolderBackupStorage(root).write('one.backup', parts));

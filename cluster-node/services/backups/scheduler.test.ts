@@ -124,7 +124,7 @@ const timesOf = (notes: readonly BackupMetadata[]) =>
     .map((time) => time.replace('T', ' '))
     .sort();
 
-it('the scheduler waits 15 minutes, and then takes each backup once and keeps it on two followers', async () => {
+it('the backup scheduler waits 15 minutes after the start, and then takes each due backup once and keeps it on two followers', async () => {
   const site = await new Site(6 * HOUR).start(1, 2, 3);
   await site.pass(14 * MINUTE);
   expect([site.asked, site.trouble]).toEqual([0, null]);
@@ -137,7 +137,7 @@ it('the scheduler waits 15 minutes, and then takes each backup once and keeps it
   expect(site.store).toEqual(site.taken);
 });
 
-it('retention keeps the newest three backups, and the first of each hour, day and week', async () => {
+it('backup retention keeps the newest three backups, and the first of each hour, day and week', async () => {
   const site = await new Site(30 * MINUTE, { hours: 3, days: 2, weeks: 1 }).start(1, 2, 3);
   await site.pass(16 * DAY, 2 * HOUR);
   await site.pass(5 * HOUR + 45 * MINUTE, 5 * MINUTE);
@@ -164,7 +164,7 @@ it.for([
   }
 });
 
-it('retention expires the same backups after a long pause, or beside a backup from the future', () => {
+it('backup retention expires the same backups after a long pause, or beside a backup that is dated in the future', () => {
   const at = (ms: number) => ({ name: String(ms), createdAtUnixMs: START + ms });
   const keep = { hours: 2, days: 2, weeks: 0 };
   const backups = [0, 1, 24, 25, 26, 27, 28, 29].map((hours) => at(hours * HOUR));
@@ -173,7 +173,7 @@ it('retention expires the same backups after a long pause, or beside a backup fr
   expect(expiredBackups([...backups, at(900 * DAY)], keep, START + 2 * DAY)).toEqual(expired);
 });
 
-it('retention keeps the newest three of each generation for a day, so that restores displace no backup', () => {
+it('backup retention keeps the newest three backups from before each restore for a day, so that restores displace no backup', () => {
   const at = (minute: number, generationId: string) => ({
     name: String(minute),
     createdAtUnixMs: START + minute * MINUTE,
@@ -191,7 +191,7 @@ it('retention keeps the newest three of each generation for a day, so that resto
   expect(expiredBackups([...backups, ...nextDay], keep, START + 2 * DAY).size).toBe(backups.length);
 });
 
-it('a backup is uploaded at once when new settings have fixed the destination', async () => {
+it('a backup whose upload failed is uploaded at once when new settings have fixed the destination', async () => {
   const site = await new Site(6 * HOUR).start(...VOTERS);
   site.isStoreUp = false;
   await site.pass(20 * MINUTE);
@@ -204,7 +204,7 @@ it('a backup is uploaded at once when new settings have fixed the destination', 
   }
 });
 
-it('one more backup is taken if the archiver asks for it, also in a new cluster', async () => {
+it('the backup scheduler takes an extra backup if the log archiver asks for one, also in a new cluster', async () => {
   const site = await new Site(6 * HOUR).start(...VOTERS);
   const ask = async (wantedAfterUnixMs: number) => {
     site.policy.wantedAfterUnixMs = wantedAfterUnixMs;
@@ -217,7 +217,7 @@ it('one more backup is taken if the archiver asks for it, also in a new cluster'
   expect(sentUnixMs()).toBe(site.taken.at(-1)?.createdAtUnixMs);
 });
 
-it('a full disk deletes the oldest backups first, but never the last good one', async () => {
+it('a node whose disk is full deletes its oldest backups first, but never the last good one', async () => {
   const site = await new Site(HOUR).start(1, 2, 3);
   for (const host of site.hosts) host.roomBytes = 3 * SIZE;
   await site.pass(5.5 * HOUR);
@@ -244,7 +244,7 @@ it('a backup becomes overdue without a quorum, and is taken when the quorum is b
   expect([site.trouble, site.taken.length]).toEqual([null, 3]);
 });
 
-it('an encrypted backup is taken as soon as a key is set, and not by a node with earlier settings', async () => {
+it('an encrypted backup is taken as soon as an encryption key is set, and not by a node that still has the earlier settings', async () => {
   const site = await new Site(DAY).start(1, 2, 3);
   await site.pass(HOUR);
   site.policy.recipients = ['age1'];
@@ -256,7 +256,7 @@ it('an encrypted backup is taken as soon as a key is set, and not by a node with
   ]);
 });
 
-it('no backup expires on a node that is alone, because its settings may be outdated', async () => {
+it('a node that reaches no peer expires no backup, because its retention settings may be outdated', async () => {
   const site = await new Site(HOUR).start(1, 2, 3);
   await site.pass(6.5 * HOUR);
   site.host(1).keeper = site.host(3).keeper = null;
@@ -308,7 +308,7 @@ it.each([1, 2, 3])('backups and retention hold through a day of link, node and s
   expect(kept.filter((note) => site.holders(note).length < 2)).toEqual([]);
 });
 
-it("all nodes report that a backup has stayed on its host's own disk, until one is stored elsewhere", async () => {
+it("all nodes report that a backup went only to its host's own disk instead of a mounted share, until one is stored elsewhere", async () => {
   const site = await new Site(HOUR).start(...VOTERS);
   const reported = () => site.hosts.map(({ keeper }) => keeper?.report().ownDiskOf);
   site.isMounted = false;
@@ -320,14 +320,14 @@ it("all nodes report that a backup has stayed on its host's own disk, until one 
   expect(reported()).toEqual([undefined, undefined, undefined]);
 });
 
-it('a backup at the former destination does not count as sent after the settings have changed', async () => {
+it('a backup at the former destination does not count as uploaded after the destination setting has changed', async () => {
   const site = await new Site(6 * HOUR).start(1, 2, 3);
   await site.pass(20 * MINUTE);
   const sent = (revision: number) => site.host(2).keeper?.sentUnixMs(revision);
   expect([sent(1), sent(2)]).toEqual([site.taken[0]?.createdAtUnixMs, 0]);
 });
 
-it('no unfinished files are deleted while a requested backup is being taken', async () => {
+it('no unfinished backup files are cleaned up while a requested backup is being taken', async () => {
   const host = (await new Site(6 * HOUR).start(1, 2, 3)).host(2);
   let listingsMeanwhile: number | undefined;
   host.onTake = () => {
@@ -343,7 +343,7 @@ it('no unfinished files are deleted while a requested backup is being taken', as
 it.for([
   ['keeps counting a backup for the current key', 'age1current', 1],
   ['replaces a backup for a former key', 'age1former', 2],
-] as const)('the scheduler %s', async ([, recipient, taken]) => {
+] as const)('the backup scheduler %s', async ([, recipient, taken]) => {
   const site = await new Site(6 * HOUR).start(1, 2, 3);
   site.policy.recipients = ['age1current'];
   await site.pass(20 * MINUTE);

@@ -51,8 +51,8 @@ async function backUp(store: BackupStorage, slot: number, generationId = CLUSTER
 describe.for([
   { kind: 'a folder', open: async (): Promise<BackupStorage> => new FolderBackupStorage(folder()) },
   { kind: 'S3', open: bucket },
-])('a segment job in $kind', ({ open }) => {
-  it('finds the end of the segments that lead to the newest backup or continue it', async () => {
+])('a job on archived log segments in $kind', ({ open }) => {
+  it('finds the last slot of the unbroken run of segments that leads to the newest backup or continues it', async () => {
     const store = await open();
     const slots = async (generationId = CLUSTER) => {
       const { backup, log } = await findArchiveExtent(store, { generationId, sinceUnixMs: 0 });
@@ -113,7 +113,7 @@ describe.for([
   });
 });
 
-it("pruning keeps another generation's segment that is older than the oldest backup only by clock skew", async () => {
+it('pruning keeps an archived log segment from the other side of a restore if only clock skew makes it older than the oldest backup', async () => {
   const store = new FolderBackupStorage(folder());
   const oldest = await backUp(store, 20);
   const endingBefore = (ms: number) =>
@@ -124,13 +124,13 @@ it("pruning keeps another generation's segment that is older than the oldest bac
   expect(await store.namesIn(FOLDER)).toEqual([kept]);
 });
 
-it('a segment of unknown size is sent to S3 in parts', async () => {
+it('an archived log segment of unknown size is sent to S3 as a multipart upload', async () => {
   const [store, large] = [await bucket(), Buffer.alloc(17 * 2 ** 20, 'piece')];
   await putArchivedSegment(store, { name: nameOf(1, 2), sender }, [large]);
   expect((await buffer(store.read(nameOf(1, 2)))).equals(large)).toBe(true);
 });
 
-it('a segment that reads back changed is deleted', async () => {
+it('an archived log segment that reads back changed after its upload is deleted', async () => {
   const store = new FolderBackupStorage(folder());
   store.read = () => Readable.from([Buffer.from('bites')]);
   await expect(putArchivedSegment(store, { name: nameOf(1, 2), sender }, bytes)).rejects.toThrow(
@@ -139,7 +139,7 @@ it('a segment that reads back changed is deleted', async () => {
   expect(await store.namesIn(FOLDER)).toEqual([]);
 });
 
-it("no segment is written through a link, into a missing destination, or into the log's space", async () => {
+it("no log segment is archived through a symlink, into a missing backup folder, or into disk space that is reserved for the node's log", async () => {
   const [path, elsewhere] = [folder(), folder()];
   const put = (store: BackupStorage) => putArchivedSegment(store, { name: nameOf(1, 2), sender }, bytes);
   await expect(put(new FolderBackupStorage(path, Number.MAX_VALUE))).rejects.toThrow('reserved for the log');
@@ -149,7 +149,7 @@ it("no segment is written through a link, into a missing destination, or into th
   expect([readdirSync(path), readdirSync(elsewhere)]).toEqual([[FOLDER], []]);
 });
 
-it('an unfinished segment file is deleted once a later segment is stored', async () => {
+it('a partly written file of an archived log segment is deleted once a later segment is stored', async () => {
   const path = folder();
   const kept = [nameOf(1, 3), `${nameOf(4, 5)}.0123abcd.part`];
   mkdirSync(join(path, FOLDER));

@@ -20,7 +20,7 @@ function source() {
   return { node, start };
 }
 
-test('a restarted source delays its uploads until its standby calls', () => {
+test('a restarted node of a cluster that has a standby delays its backup uploads until the standby makes contact, in case it has taken over', () => {
   const { node, start } = source();
   const waits = start();
   expect(waits()).toBe(true);
@@ -28,7 +28,7 @@ test('a restarted source delays its uploads until its standby calls', () => {
   expect(waits()).toBe(false);
 });
 
-test('a source gives up on a silent standby some time after it has a quorum, and waits at no later start', () => {
+test('backup uploads stop waiting for a silent standby cluster some time after a quorum exists, and do not wait again at later starts', () => {
   const { node, start } = source();
   const waits = start();
   node.hasQuorum = false;

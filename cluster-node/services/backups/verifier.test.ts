@@ -104,7 +104,7 @@ it.for([0, 60_000, -60_000])(
   },
 );
 
-it('a destination on local disks is not verified, and is reported until a share is mounted', async () => {
+it("backups in a folder on each host's local disk do not count as verified, and are reported as not shared until a share is mounted", async () => {
   const site = await new Site(['a', 'b', 'c']).write(2);
   expect([site.verifiedSlot, site.trouble]).toEqual([null, undefined]);
   await site.pass(120);
@@ -115,13 +115,13 @@ it('a destination on local disks is not verified, and is reported until a share 
   expect([site.verifiedSlot, site.trouble]).toEqual([2, undefined]);
 });
 
-it('the recovery point stays verified by two hosts while the third is reported as not seeing it', async () => {
+it('backups stay verified by the two hosts that see the shared folder, while the third host is reported as not seeing it', async () => {
   const site = await new Site(['share', 'share', 'own']).write(2);
   for (let second = 0; second < 200; second++) expect((await site.pass(1)).verifiedSlot).toBe(1);
   expect(site.trouble).toMatch(/^node-3 does not see/);
 });
 
-it('damage on an idle cluster is found in ten minutes, voids the recovery point and prompts a backup', async () => {
+it("damage to an idle cluster's backups is found in ten minutes, withdraws the verified recovery point and prompts a new backup", async () => {
   const site = await new Site(shared()).write(2);
   site.flaw = BROKEN;
   await site.pass(600);
@@ -131,7 +131,7 @@ it('damage on an idle cluster is found in ten minutes, voids the recovery point 
   expect([site.verifiedSlot, site.trouble]).toEqual([2, undefined]);
 });
 
-it('the verifier asks for a backup newer than the last written file if that file is gone', async () => {
+it('the backup verifier asks for a new backup if the last uploaded file is gone from the destination', async () => {
   const site = await new Site(['own']).write(1);
   const lost = { slot: 2, revision: 2, untilUnixMs: START + 10_000, historyId: CLUSTER };
   site.verifiers.get(1)?.onWritten(lost);
@@ -139,14 +139,14 @@ it('the verifier asks for a backup newer than the last written file if that file
   expect([site.reading, site.verifiers.get(1)?.backupWantedAfterUnixMs]).toEqual([null, lost.untilUnixMs]);
 });
 
-it('the verifier reports a destination that cannot be read, and withdraws the recovery point', async () => {
+it('the backup verifier reports a destination that cannot be read, and withdraws the verified recovery point', async () => {
   const site = await new Site(shared()).write(2);
   site.flaw = { kind: 'unreadable', reason: 'permission denied' };
   await site.pass(900);
   expect([site.reading, site.trouble]).toEqual([null, expect.stringContaining('permission denied')]);
 });
 
-it('the verifier asks for backups less and less often if they do not repair the chain', async () => {
+it('the backup verifier asks for new backups less and less often if they do not make the archive restorable again', async () => {
   const site = await new Site(['own']).write(1);
   expect(site.reading).toMatchObject({ isSecondHost: false });
   const wanted = new Set<number | undefined>();
@@ -172,7 +172,7 @@ async function forked() {
   return { site, beginHistory, report: () => site.verifiers.get(3)?.report() };
 }
 
-it('a discarded history is not verified, and the fork is reported for a while after a new backup', async () => {
+it('archived writes that a rolled-back cluster has discarded do not count as verified, and are reported for a while after a new backup', async () => {
   const { site, beginHistory, report } = await forked();
   expect([site.reading, report()?.problem?.kind]).toEqual([null, 'forked']);
   expect(site.verifiers.get(1)?.backupWantedAfterUnixMs).toBe(START);
@@ -184,7 +184,7 @@ it('a discarded history is not verified, and the fork is reported for a while af
   expect(report()?.forkNotice).toBeUndefined();
 });
 
-it('the verifier ends the notice of a fork when the operator tests the backups', async () => {
+it("the notice that the cluster's log has forked from its backup archive ends when the operator tests the backups", async () => {
   const { site, beginHistory, report } = await forked();
   await beginHistory();
   const dismissed = site.verifiers.get(1)?.noticeToDismiss();
@@ -194,20 +194,20 @@ it('the verifier ends the notice of a fork when the operator tests the backups',
   expect([site.verifiedSlot, site.trouble, report()?.forkNotice]).toEqual([5, undefined, undefined]);
 });
 
-it('the verifier asks for a new backup if the archive has no checksums', async () => {
+it('the backup verifier asks for a new backup if the archive has no log checksums to compare', async () => {
   const site = new Site(shared());
   site.isJoined = false;
   await site.write(2);
   expect([site.verifiedSlot, site.verifiers.get(3)?.backupWantedAfterUnixMs]).toEqual([null, START]);
 });
 
-it('a chain that is too old for a comparison is verified only if its start was verified before', async () => {
+it("a backup archive too old to compare with the nodes' log checksums counts as verified only if its start was verified before", async () => {
   const [known, foreign] = [await new Site(shared()).write(2), new Site(shared())];
   known.comparison = foreign.comparison = 'unknown';
   expect([(await known.write(2)).verifiedSlot, (await foreign.write(2)).verifiedSlot]).toEqual([2, null]);
 });
 
-it('the destination is neither verified nor blamed while the nodes cannot compare it with their log', async () => {
+it('the backup destination is neither verified nor reported as faulty while the nodes cannot compare it with their log', async () => {
   const site = new Site(shared());
   site.comparison = null;
   await (await site.write(2)).pass(200);
@@ -216,7 +216,7 @@ it('the destination is neither verified nor blamed while the nodes cannot compar
   expect((await site.pass(10)).verifiedSlot).toBe(1);
 });
 
-it('a requested verification makes every node check the destination', async () => {
+it('a requested verification of the backups makes every node check the backup destination', async () => {
   const site = await new Site(shared()).write(2);
   site.disks[0] = 'own';
   const answer = site.verifiers.get(2)?.request();
@@ -225,7 +225,7 @@ it('a requested verification makes every node check the destination', async () =
   expect(answer?.()).toMatchObject([{ kind: 'notShared' }]);
 });
 
-it('the verifier waits for the state of a node that has just connected, but not for ever', async () => {
+it('the backup verifier waits for the status report of a node that has just connected, but not for ever', async () => {
   const site = new Site(shared());
   site.verifiers.delete(1);
   await site.write(2);
@@ -234,7 +234,7 @@ it('the verifier waits for the state of a node that has just connected, but not 
   expect(site.verifiedSlot).toBe(1);
 });
 
-it('all nodes report that a member exports the share, until that member finds otherwise', async () => {
+it("all nodes warn that the shared backup folder lies on one member's own disk, until that member finds otherwise", async () => {
   const site = new Site(shared());
   site.exporter = 1;
   await (await site.write(2)).pass(120);
@@ -244,7 +244,7 @@ it('all nodes report that a member exports the share, until that member finds ot
   expect([site.verifiers.get(3)?.report().ownDiskOf, site.trouble]).toEqual([undefined, undefined]);
 });
 
-it("the report that a member exports the share stays after another member's check", async () => {
+it("the warning that the shared backup folder lies on one member's own disk stays after another member checks the folder", async () => {
   const site = new Site(shared());
   site.exporter = 1;
   await (await site.write(2)).pass(100);
@@ -253,7 +253,7 @@ it("the report that a member exports the share stays after another member's chec
   expect([site.checks, site.verifiers.get(3)?.report().ownDiskOf]).toEqual([[3], 1]);
 });
 
-it('outdated files in the destination are reported only if a new backup has not helped', async () => {
+it('backup files that are too outdated to verify are reported only if a new backup has not helped', async () => {
   const site = new Site(shared());
   site.flaw = { ...BROKEN, kind: 'outdated' };
   expect((await (await site.write(2)).pass(300)).trouble).toBeUndefined();
@@ -264,7 +264,7 @@ it('outdated files in the destination are reported only if a new backup has not 
 it.for([
   [null, 1],
   [{ kind: 'unreadable', reason: 'there is no such directory' }, null],
-] as const)('a failed upload triggers a new check at once, which finds %j', async ([flaw, verifiedSlot]) => {
+] as const)('a failed backup upload rechecks the destination at once, finding %j', async ([flaw, verifiedSlot]) => {
   const site = await new Site(shared()).write(2);
   site.flaw = flaw;
   site.verifiers.get(2)?.onWriteFailed();

@@ -54,7 +54,7 @@ function promote(): void {
   pass(1);
 }
 
-it("after a promotion all nodes wait for the source's clients, until one node serves a client", () => {
+it("after a standby cluster's promotion, all its nodes wait for the old cluster's clients to arrive, until one node serves a client", () => {
   nodes[0].arrival.expectClients(true);
   expect(pass(60)).toEqual([null, null, null]);
   promote();
@@ -63,7 +63,7 @@ it("after a promotion all nodes wait for the source's clients, until one node se
   expect(pass(1)).toEqual([null, null, null]);
 });
 
-it('no node waits for clients that had left the source, even a node that missed their leaving', () => {
+it('no node of a promoted standby waits for clients that had already left the source cluster, even a node that missed their leaving', () => {
   nodes[0].arrival.expectClients(true);
   nodes[2].isAway = true;
   nodes[1].arrival.expectClients(false);
@@ -72,7 +72,7 @@ it('no node waits for clients that had left the source, even a node that missed 
   expect(pass(2)).toEqual([null, null, null]);
 });
 
-it('a node that was away learns that clients are expected, and later that one has arrived', () => {
+it("a standby's node that was away learns from its peers that the source cluster's clients are expected, and later that one has arrived", () => {
   nodes[2].isAway = true;
   nodes[0].arrival.expectClients(true);
   nodes[2].isAway = false;
@@ -85,7 +85,7 @@ it('a node that was away learns that clients are expected, and later that one ha
   expect(pass(2)).toEqual([null, null, null]);
 });
 
-it('a restart of all nodes neither ends the wait nor begins it again after a client has arrived', () => {
+it('restarting all nodes of a promoted standby neither ends their wait for the first client, nor begins it again after one has arrived', () => {
   nodes[0].arrival.expectClients(true);
   for (const node of nodes) node.restart();
   promote();
@@ -99,7 +99,7 @@ it('a restart of all nodes neither ends the wait nor begins it again after a cli
   expect(pass(5)).toEqual([null, null, null]);
 });
 
-it("a call that was answered before the promotion does not count as a client's arrival", () => {
+it("a call that a standby cluster answered before its promotion does not count as the first client's arrival after it", () => {
   nodes[0].arrival.expectClients(true);
   nodes[0].usedAtMs = nowMs;
   pass(1);

@@ -42,7 +42,7 @@ it.for<[string, Member[]]>([
   ['two endpoints of the followed member', [followed, followed]],
   ['a member whose earlier count is unknown', [followed, { id: 'b2', ranges: 500 }]],
   ['no metrics', []],
-])('an etcd source counts as having no clients with %s', async ([, members]) => {
+])('an etcd that a standby copies counts as having no clients with %s', async ([, members]) => {
   expect(await isUsedWith(members)).toBe(false);
 });
 
@@ -50,10 +50,10 @@ it.for<[string, Member[]]>([
   ['one more read', [{ ...followed, ranges: followed.ranges + 1 }]],
   ['the renewal of a lease', [{ ...followed, renewals: 1 }]],
   ['an idle watcher at another member', [followed, { id: 'b2', watchers: 1 }]],
-])('an etcd source counts as having a client with %s', async ([, members]) => {
+])('an etcd that a standby copies counts as having a client with %s', async ([, members]) => {
   expect(await isUsedWith(members)).toBe(true);
 });
 
-it('an etcd source counts as having a client if its revision has moved, even without metrics', async () => {
+it('an etcd cluster that a standby copies counts as having a client if its revision has moved, even without metrics', async () => {
   expect(await isUsedWith([], 6)).toBe(true);
 });

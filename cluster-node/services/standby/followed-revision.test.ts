@@ -42,7 +42,7 @@ const copied = (chunks: Iterable<Uint8Array>) => Array.from(chunks, (chunk) => B
 const deletion = (key: string) => ({ ...put(key), isDeletion: true });
 const keysUpTo = (count: number, suffix = '') => Array.from({ length: count }, (_, at) => `${1e6 + at}${suffix}`);
 
-it('a standby applies a revision once, and only as the next one', () => {
+it('a standby cluster applies each revision of its source cluster once, and only in order', () => {
   const machine = newStandby();
   const outcomes = [3, 2, 2].map((revision) => follow(machine, [put('a'), put('b')], revision).outcome);
   expect([outcomes, machine.revision, machine.keyCount]).toEqual([['outdated', 'applied', 'outdated'], 2, 2]);
@@ -54,7 +54,7 @@ it.each([[put('a', 5n)], [deletion('missing')]])('a revision that does not fit t
   expect([follow(machine, [put('b'), change]).outcome, machine.revision, machine.keyCount]).toEqual(['differs', 2, 1]);
 });
 
-it('a standby logs the deletion of a large prefix as ranges, which spare the keys between them', () => {
+it('a standby cluster replicates the deletion of a large prefix as range deletes, which spare the surviving keys between them', () => {
   const machine = newStandby();
   const keys = keysUpTo(5000);
   follow(
@@ -66,7 +66,7 @@ it('a standby logs the deletion of a large prefix as ranges, which spare the key
   expect(bytes).toBeLessThan(500);
 });
 
-it('a standby logs the end of a lease whose scattered keys do not fit into one command', () => {
+it('a standby cluster replicates the end of a lease even if its scattered keys would not fit into one log entry', () => {
   const machine = newStandby();
   const keys = keysUpTo(4000).map((key, index) => key + 'x'.repeat(6000 * (index % 2)));
   for (let at = 0; at < keys.length; at += 500)
@@ -79,14 +79,14 @@ it('a standby logs the end of a lease whose scattered keys do not fit into one c
   expect([follow(machine, ending).outcome, machine.keyCount]).toEqual(['applied', 2000]);
 });
 
-it('a standby logs the deletion of very long keys as one range', () => {
+it('a standby cluster replicates the deletion of very long keys as one range delete', () => {
   const machine = newStandby();
   const keys = keysUpTo(70, 'x'.repeat(1e6));
   for (const key of keys) follow(machine, [put(key)]);
   expect([follow(machine, keys.map(deletion)).outcome, machine.keyCount]).toEqual(['applied', 0]);
 });
 
-it('a standby logs puts that keep large values without those values', () => {
+it('a standby cluster leaves large values out of its log entry when it replicates puts that do not change those values', () => {
   const machine = newStandby();
   const [keys, value] = [keysUpTo(20), 'x'.repeat(1e6)];
   for (const key of keys) follow(machine, [put(key, 1n, { value })]);
@@ -143,7 +143,7 @@ it("a standby keeps the order of one revision's changes to a key, also in snapsh
   }
 });
 
-it('a standby measures the largest request in compacted keys and history, without unchanged values', () => {
+it("a standby cluster estimates its source's largest request from compacted keys and from history, leaving out unchanged values", () => {
   const [machine, meter] = [newStandby(), new RequestMeter()];
   const measured = () => {
     for (let step = 0; step < 5; step++) meter.step(machine);
@@ -166,7 +166,7 @@ it('a standby measures the largest request in compacted keys and history, withou
   expect(measured()).toEqual({ requestBytes: 1500, txnOps: 3 });
 });
 
-it('a standby that is restored from a snapshot is still a standby, and refuses a put', async () => {
+it('a standby cluster that is restored from a snapshot is still a standby, and refuses a put', async () => {
   const machine = newStandby();
   follow(machine, [put('a', 1n, { lease: 9n })]);
   const restored = await KeyValueMachine.restore(copied(machine.snapshot().chunks()));

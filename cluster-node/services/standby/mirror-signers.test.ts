@@ -42,20 +42,20 @@ async function mirror(signers: string[], users: AuthData | null = null) {
 
 const users: AuthData = { isEnabled: true, revision: 7, users: [], roles: [] };
 
-it("a standby copies new signers in the source's order, and writes nothing while they stay the same", async () => {
+it("a standby cluster copies its source's new auth token verification keys in order, and writes nothing while they stay the same", async () => {
   expect(await mirror(['b@c-1', 'a@c-1'])).toEqual(['b@c-1', 'a@c-1']);
   expect(await mirror(['c@c-1', 'b@c-1', 'a@c-1'])).toEqual(['c@c-1', 'b@c-1', 'a@c-1']);
   await mirror(['c@c-1', 'b@c-1', 'a@c-1']);
   expect(machine.appliedUpTo).toBe(3);
 });
 
-it('a standby keeps the signers when the users change', async () => {
+it("a standby cluster keeps its source's auth token verification keys when the users change", async () => {
   await mirror(['a@c-1']);
   expect(await mirror(['a@c-1'], users)).toEqual(['a@c-1']);
   expect(machine.admin.auth.revision).toBe(7);
 });
 
-it('a standby drops a signer that its source has dropped, and keeps the users', async () => {
+it('a standby cluster drops an auth token verification key that its source has dropped, and keeps the users', async () => {
   await mirror(['a@c-1'], users);
   expect(await mirror(['b@c-1'])).toEqual(['b@c-1']);
   expect(machine.admin.auth.revision).toBe(7);

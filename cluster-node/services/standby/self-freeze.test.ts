@@ -21,7 +21,7 @@ function replacedCluster() {
   return { cluster, start, poll };
 }
 
-test('a node that is started as replaced refuses clients until it has logged the freeze, and then can be thawed', async () => {
+test("a node told at startup that a standby has replaced its cluster refuses clients until the cluster's freeze is committed, which can be undone", async () => {
   const { cluster, start, poll } = replacedCluster();
   const node = start();
   cluster.hasQuorum = false;
@@ -35,14 +35,14 @@ test('a node that is started as replaced refuses clients until it has logged the
   expect([node.isPending, cluster.admin.freeze]).toEqual([false, null]);
 });
 
-test('a frozen cluster that was detached while it was down expects no more calls after its start', async () => {
+test("a cluster that its standby replaced, and that was detached from it while down, stays frozen and no longer waits for that standby's calls", async () => {
   const { cluster, start, poll } = replacedCluster();
   await poll(start());
   await poll(start(true));
   expect([cluster.admin.freeze, cluster.admin.awaitsSuccessor]).toEqual(['replaced', false]);
 });
 
-test('a former source that has become a standby is not frozen by its start', async () => {
+test('a replaced cluster that has since become a standby itself does not freeze itself when its nodes start', async () => {
   const { cluster, start, poll } = replacedCluster();
   cluster.admin.restore({ auth: cluster.admin.auth.content(), alarms: [], places: [], standby: NEW_STANDBY });
   await poll(start());
@@ -68,7 +68,7 @@ async function crashedNode({ lastWriteUnixMs }: { lastWriteUnixMs: number }) {
   return { notes, admin, start };
 }
 
-test('a node that crashes without a quorum stays closed after its restart, until the log has the freeze', async () => {
+test("a node of a cluster that its standby replaced still refuses clients after a crash without a quorum, until the cluster's freeze is committed", async () => {
   const { notes, admin, start } = await crashedNode({ lastWriteUnixMs: 900 });
   const restarted = start();
   expect([notes.given.readSync(), restarted.isPending]).toEqual([null, true]);
@@ -78,7 +78,7 @@ test('a node that crashes without a quorum stays closed after its restart, until
   expect(start().isPending).toBe(false);
 });
 
-test('a node that was down while the others were frozen, thawed and written to does not freeze them again', async () => {
+test('a node that was down while its cluster was frozen for a failover, unfrozen and written to does not freeze the cluster again', async () => {
   const { notes, admin, start } = await crashedNode({ lastWriteUnixMs: 1100 });
   const restarted = start();
   await nextIteration(restarted.poll());

@@ -28,7 +28,7 @@ function standbyNode() {
   return { world, start, monitor: start() };
 }
 
-test('a standby refuses an upload if its source is silent or has changed since the last comparison', async () => {
+test('a standby cluster refuses a backup upload if its source cluster does not answer, or has changed its settings since they were compared', async () => {
   const { world, monitor } = standbyNode();
   await monitor.confirm(1);
   await expect(monitor.confirm(0), 'a job with older duties').rejects.toThrow('cannot confirm');
@@ -39,7 +39,7 @@ test('a standby refuses an upload if its source is silent or has changed since t
   expect(monitor.isConfirmed).toBe(false);
 });
 
-test("a former address in the source's certificate is no difference, but a missing additional name is", async () => {
+test("a standby counts as out of date if its certificate lacks an extra name of the source cluster's, but not a former source address", async () => {
   const { world, monitor } = standbyNode();
   world.answers = [summary({}, { tlsSans: ['old-db1'] })];
   await monitor.confirm(1);
@@ -47,7 +47,7 @@ test("a former address in the source's certificate is no difference, but a missi
   await expect(monitor.confirm(1)).rejects.toThrow("source's settings");
 });
 
-test('source nodes that have missed a change are ignored, even if they are the majority', async () => {
+test("a standby that compares its settings with the source cluster's ignores source nodes with stale settings, even if they are the majority", async () => {
   const { world, monitor } = standbyNode();
   world.answers = [summary(), summary({ backups: 'b' }, { dutiesRevision: 2 }), summary()];
   await monitor.compare();
@@ -57,7 +57,7 @@ test('source nodes that have missed a change are ignored, even if they are the m
   expect(monitor.report().outdated).toEqual([]);
 });
 
-test('a restarted node whose source is lost stays out of date until it has what the source had', async () => {
+test("a restarted standby node whose source cluster is lost reports its settings as outdated until they equal the source's last known ones", async () => {
   const { world, monitor, start } = standbyNode();
   world.answers = [summary({ alerts: 'c' })];
   await monitor.compare();
@@ -70,7 +70,7 @@ test('a restarted node whose source is lost stays out of date until it has what 
   expect(restarted.report().outdated).toEqual([]);
 });
 
-test("a node that cannot verify the source's certificate reports outdated CAs, until its CA changes", async () => {
+test("a standby node that cannot verify the source cluster's certificate reports its CAs as outdated, until they change", async () => {
   const { world, monitor } = standbyNode();
   world.answers = ['untrusted', null];
   await monitor.compare();
@@ -79,7 +79,7 @@ test("a node that cannot verify the source's certificate reports outdated CAs, u
   expect(monitor.report().outdated).toEqual([]);
 });
 
-test("a name in the source's certificates makes a standby outdated, unless it is its own address", async () => {
+test("a standby's settings count as outdated if the source cluster's certificates have an extra name, unless that is the standby's own address", async () => {
   const { world, monitor } = standbyNode();
   world.answers = [summary({}, { tlsSans: ['db4'] })];
   expect(await monitor.compare()).not.toBeNull();
@@ -87,7 +87,7 @@ test("a name in the source's certificates makes a standby outdated, unless it is
   expect([await monitor.compare(), monitor.report().outdated]).toEqual([null, ['settings']]);
 });
 
-test("a restarted node asks the source's present members, although its duties name only former members", async () => {
+test("a restarted standby node contacts the source cluster's current members, although its settings file names only former members", async () => {
   const { world, monitor, start } = standbyNode();
   world.answers = [summary({}, { endpoints: ['https://db2:2379'] })];
   await monitor.compare();

@@ -30,7 +30,7 @@ it.skipIf(process.platform !== 'linux').for(['http', 'https'])(
   },
 );
 
-it("an attempt to connect fails after 3 s if the source's name server is lost with it", async () => {
+it("a standby's attempt to connect to its source cluster fails after 3 s if the DNS server was lost together with the source", async () => {
   const lookup = vi.spyOn(names, 'lookup').mockReturnValue(undefined);
   await expectFailureAfter3Seconds('https://etcd.invalid:2379', 'the name was not resolved');
   expect(lookup).toHaveBeenCalledOnce();

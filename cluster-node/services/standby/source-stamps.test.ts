@@ -15,7 +15,7 @@ function lookupIn(stamps: SourceAccess['stamps']) {
   return { calls, lookUp: createStampLookup({ stamps: counted }, clock) };
 }
 
-it("a standby asks for its source's stamps once for each page, and pauses between the calls", async () => {
+it("a standby fetches the time and author of its source cluster's revisions a page at a time, and pauses between the calls", async () => {
   const { calls, lookUp } = lookupIn(async (from) => [stampOf(from), null, stampOf(from + 2)]);
   const found = [];
   for (const revision of [5, 6, 7, 8]) found.push(await lookUp(revision));
@@ -26,11 +26,11 @@ it("a standby asks for its source's stamps once for each page, and pauses betwee
   ]);
 });
 
-it('a standby asks a source that reports no stamps only once', async () => {
+it('a standby stops asking for the time and author of revisions once its source cluster has answered that it keeps none', async () => {
   const { calls, lookUp } = lookupIn(async () => null);
   expect([await lookUp(5), await lookUp(6), calls.length]).toEqual([null, null, 1]);
 });
 
-it("a standby fails instead of dropping an author if the source's node lacks the revision", async () => {
+it("a standby's lookup of who wrote a revision fails, instead of recording no author, if the source cluster's node lacks that revision", async () => {
   await expect(lookupIn(async () => []).lookUp(5)).rejects.toThrow('does not have revision 5');
 });

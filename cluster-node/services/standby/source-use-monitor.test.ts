@@ -25,21 +25,21 @@ async function expectationsAfter(answers: readonly Answer[], { atFirst = false }
   return seen;
 }
 
-it('clients are expected from the first sign of one until 30 s after the last', async () => {
+it('a standby regards its source cluster as having clients from the first sign of one until 30 s after the last', async () => {
   expect(await expectationsAfter([null, 0, null, null, null])).toEqual([false, true, true, true, false]);
   expect(await expectationsAfter([0, 10_000, 20_000, 30_000])).toEqual([true, true, true, false]);
 });
 
-it('a client that left the source long ago is not expected', async () => {
+it('a standby does not regard its source cluster as having clients if the last one left 30 s ago or more', async () => {
   expect(await expectationsAfter([30_000, 40_000])).toEqual([false, false]);
 });
 
-it('clients stay expected while the source is lost, and for 30 s after its return', async () => {
+it('a standby still regards its source cluster as having clients while the source is unreachable, and for 30 s after its return', async () => {
   const lost = Array<Answer>(10).fill('silent');
   const seen = await expectationsAfter([0, ...lost, null, null, null, null]);
   expect(seen.indexOf(false)).toBe(seen.length - 1);
 });
 
-it('a new leader expects the clients that its predecessor has found, until it has seen none for 30 s', async () => {
+it("a standby's new leader assumes that the source cluster has the clients that the old leader found, until it has seen none for 30 s", async () => {
   expect(await expectationsAfter([null, null, null, null], { atFirst: true })).toEqual([true, true, true, false]);
 });

@@ -45,14 +45,14 @@ it.each([1, 2, 3, 7, 100, 1e6])(
   },
 );
 
-it('the source watch yields the first events of a response early, and throws if it is cut off', async () => {
+it("a standby's watch on its source cluster yields the first events of a response before the rest arrives, and throws if it is cut off", async () => {
   const { watch } = sourceWith([framed([2, 3, 4]).subarray(0, -1)]);
   const responses = watch(2)[Symbol.asyncIterator]();
   expect((await responses.next()).value).toMatchObject({ fragment: true, events: [{}, {}] });
   await expect(responses.next()).rejects.toThrow('cut off');
 });
 
-it('the source watch asks for fragments after an oversized response, until it has caught up', async () => {
+it("a standby's watch on its source cluster asks for fragmented responses after an oversized one, until it has caught up", async () => {
   const tooLarge = new SourceCallError('too large', grpcCode.resourceExhausted);
   const { read, askedForFragments } = sourceWith(tooLarge, [framed([8]), framed([9], true), framed([9]), framed([10])]);
   await expect(read()).rejects.toBe(tooLarge);

@@ -30,7 +30,7 @@ test('connection attempts that time out share one slow DNS lookup, and the next 
   expect(await within(250)).toBe('192.0.2.1');
 });
 
-test('a prompt DNS answer overrides the cache, and a failure or a minute ends the cached answer', async () => {
+test('a prompt DNS answer overrides the cached one, and a cached answer is dropped after a failure or a minute', async () => {
   const { server, within } = resolver();
   await within(5000);
   Object.assign(server, { delayMs: 10, address: '192.0.2.2' });

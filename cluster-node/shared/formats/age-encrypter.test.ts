@@ -2,7 +2,7 @@ import { Decrypter, generateHybridIdentity, generateX25519Identity, identityToRe
 import { expect, it } from 'vitest';
 import { createAgeEncrypter } from './age-encrypter.ts';
 
-it('a file for a post-quantum key and an X25519 key opens with either secret key', async () => {
+it('a file that is age-encrypted to a post-quantum key and an X25519 key decrypts with either secret key', async () => {
   const identities = [await generateHybridIdentity(), await generateX25519Identity()];
   const encrypter = await createAgeEncrypter(await Promise.all(identities.map(identityToRecipient)));
   const file = await encrypter.encrypt('orders');
@@ -13,6 +13,6 @@ it('a file for a post-quantum key and an X25519 key opens with either secret key
   }
 });
 
-it('encryption without a public key is refused', async () => {
+it('age encryption without a public key is refused', async () => {
   await expect((await createAgeEncrypter([])).encrypt('orders')).rejects.toThrow('no recipients');
 });

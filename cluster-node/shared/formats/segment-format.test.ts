@@ -42,7 +42,7 @@ it.each([1, 3, 7, 50, 1000])('an archived segment reads back unchanged, in chunk
   expect(reader.end()).toEqual(head);
 });
 
-it('a segment is refused if it is truncated, has any changed byte, or has trailing bytes', () => {
+it('an archived log segment is refused if it is truncated, has any changed byte, or has trailing bytes', () => {
   for (let at = 0; at < whole.length; at++) {
     expect(flawOf(whole.subarray(0, at))).toBe('cut');
     expect(flawOf(whole.map((byte, index) => (index === at ? byte ^ 4 : byte)))).not.toBeNull();
@@ -50,13 +50,13 @@ it('a segment is refused if it is truncated, has any changed byte, or has traili
   expect(flawOf(Buffer.concat([whole, Buffer.alloc(1)]))).toBe('damaged');
 });
 
-it('a segment is refused if its body is zeros, reordered entries, or entries of another segment', () => {
+it('an archived log segment is refused if its body is zeros, reordered entries, or entries of another segment', () => {
   const other = new ArchivedSegmentWriter({ ...head, checksum: 1 });
   const bodies = [Buffer.alloc(32), Buffer.from(writer.add(entries.toReversed())), other.add(entries)];
   for (const body of bodies) expect(flawOf(Buffer.concat([writer.start, body]))).toBe('damaged');
 });
 
-it('a segment whose content does not match its name is refused', () => {
+it('an archived log segment whose content does not match its file name is refused', () => {
   const names = [{ generationId: 'c-other001/2/17' }, { generationId: 'c-test0001/2/18' }, { untilUnixMs: 1 }];
   expect(names.map((one) => flawOf(whole, { ...segment, ...one }))).toEqual([
     'otherCluster',
@@ -66,7 +66,7 @@ it('a segment whose content does not match its name is refused', () => {
   expect(flawOf(Buffer.from('a letter that somebody has put here'))).toBe('notASegment');
 });
 
-it('segment names parse back to their fields, and other names are not taken for segments', () => {
+it('the file names of archived log segments parse back to their fields, and other names are not taken for segments', () => {
   for (const one of [segment, { ...segment, generationId: 'c-test0001', lastSlot: 4 }])
     for (const isEncrypted of [true, false]) {
       const name = archivedSegmentName(one, { isEncrypted });

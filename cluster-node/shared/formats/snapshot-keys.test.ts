@@ -50,11 +50,11 @@ it.each([7, 4096, 1 << 20])("each key's current value is read from a snapshot in
   expect(read(Buffer.concat([file, Buffer.alloc(600)]), chunkBytes)).toEqual({ pairs, isWhole: true });
 });
 
-it('the key reader reports a truncated snapshot as incomplete', () => {
+it("the reader that lists a snapshot's keys reports a truncated snapshot as incomplete", () => {
   expect(read(file.subarray(0, -100), 4096).isWhole).toBe(false);
 });
 
-it('the key reader reports whether a snapshot has authentication enabled', () => {
+it("the reader that lists a snapshot's keys reports whether the snapshot has authentication enabled", () => {
   const isOn = (bytes: Buffer) => {
     const reader = new SnapshotKeyReader(() => undefined);
     reader.add(bytes);

@@ -17,7 +17,7 @@ test.each([
   ["another node's disk stalls", {}, [{ syncWaitMs: 1500 }, {}], 1],
   ['most disks are slow', {}, [{ syncWaitMs: 1500 }, { slowSyncMs: 80 }], 0],
   ['the leader cannot commit', {}, [{ report: { serving: { stalledMs: 3000 } } }, {}], 0],
-])('full buffers are blamed on a client only if the cluster keeps up: %s', (_, own, others, count) => {
+])("a client is blamed for a node's full buffers only if the cluster keeps up: %s", (_, own, others, count) => {
   const nodes = [{ ...own, report: { serving: { largeHolders: [holding] } } }, ...others];
   expect(heavyResourceUsers({ nodes, quorum: { hasQuorum: true } } as unknown as ClusterSituation)).toHaveLength(count);
 });

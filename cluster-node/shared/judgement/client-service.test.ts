@@ -22,7 +22,7 @@ function nodes(paths: Record<number, ProbePathState> = {}, reports: Record<numbe
 
 const allDropped = { 1: 'dropped', 2: 'dropped', 3: 'dropped' } as const;
 
-describe('client service, judged by probes,', () => {
+describe("service to clients, as judged by probes of the nodes' client ports,", () => {
   test('is impaired by one closed port, and stopped if all ports are closed', () => {
     expect(judgeClientService(nodes({ 2: 'dropped' }))).toEqual({
       state: 'impaired',
@@ -31,7 +31,7 @@ describe('client service, judged by probes,', () => {
     expect(judgeClientService(nodes(allDropped)).state).toBe('stopped');
   });
 
-  test('is not stopped while a connected client is served, or the console gets through', () => {
+  test("does not count as stopped while a connected client is served, or the operator's console reaches a port", () => {
     expect(judgeClientService(nodes(allDropped, { 3: { servedMsAgo: 900 } })).state).toBe('impaired');
     expect(judgeClientService(nodes(allDropped), [{ memberSlot: 1, state: 'ok' }]).state).toBe('impaired');
   });
@@ -48,13 +48,13 @@ describe('client service, judged by probes,', () => {
     expect(judgeClientService([])).toEqual({ state: 'served', findings: [] });
   });
 
-  test('is stopped if the console cannot reach a single node, although the node reaches itself', () => {
+  test("counts as stopped if the operator's console cannot reach a one-node cluster, although the node reaches itself", () => {
     const single = [{ memberSlot: 1, report: { ...quiet, probes: [{ memberSlot: 1, state: 'ok' as const }] } }];
     expect(judgeClientService(single, [{ memberSlot: 1, state: 'dropped' }]).state).toBe('stopped');
   });
 });
 
-describe('client service, judged by counted calls,', () => {
+describe('service to clients, as judged by counts of served and refused calls,', () => {
   test.each<[string, Partial<ClientRefusal>, number | null, string]>([
     ['authentication was enabled under working clients', { wasServed: true }, 8100, 'stopped'],
     ['they were served a moment ago', { wasServed: true, forMs: 3500 }, 3600, 'impaired'],
@@ -80,7 +80,7 @@ describe('client service, judged by counted calls,', () => {
     ['the node is overloaded beside working clients', { reason: 'overloaded' }, 10, 'impaired'],
     ['it has no connection left beside working clients', { reason: 'connectionLimit' }, 10, 'impaired'],
     ['it fails beside working clients', { reason: 'internal' }, 10, 'impaired'],
-  ])('gets the matching state when %s', (_, change, servedMsAgo, state) => {
+  ])('is rated served, impaired or stopped as expected when %s', (_, change, servedMsAgo, state) => {
     const refusal: ClientRefusal = { reason: 'unauthenticated', forMs: 8000, wasServed: false, ...change };
     expect(judgeClientService(nodes({}, { 1: { refusal }, 2: { servedMsAgo } })).state).toBe(state);
   });
@@ -94,7 +94,7 @@ describe('client service, judged by counted calls,', () => {
   });
 });
 
-test('client service is judged from a flight record as from the live reports', () => {
+test("whether clients are served is judged the same from the nodes' recorded metrics as from their live reports", () => {
   const refusal: ClientRefusal = { reason: 'denied', forMs: 9000, wasServed: true };
   const live = nodes({ 3: 'expired' }, { 1: { refusal, servedMsAgo: 9100 }, 2: { refusesPuts: true } });
   const recorded = live.map(({ memberSlot, report }) => {
@@ -112,7 +112,7 @@ test('client service is judged from a flight record as from the live reports', (
   expect(judgeRecordedClientService(recorded)).toEqual(judgeClientService(live));
 });
 
-test('a recorded sample without a leader does not count as stopped client service', () => {
+test("a node's recorded metrics do not count as stopped service to clients if it knew no leader then, even if it refused puts", () => {
   const stateOf = (figures: object | null) => {
     const sample = figures && recordedSampleSchema.parse({ atUnixMs: 0, spanMs: 1000, peers: [], ...figures });
     return judgeRecordedClientService([{ memberSlot: 1, sample }]).state;
@@ -121,7 +121,7 @@ test('a recorded sample without a leader does not count as stopped client servic
   expect([stateOf({ believedLeader: 0, refusesPuts: 1 }), stateOf(null)]).toEqual(['served', 'served']);
 });
 
-test('refused puts stop client service only at a majority of nodes, and only if no node accepts puts', () => {
+test('service to clients counts as stopped by refused puts only if a majority of nodes refuses them and no node accepts any', () => {
   const stateOf = (...refuses: (boolean | null)[]) =>
     judgeClientService(
       refuses.map((refusesPuts, at) => ({
@@ -133,7 +133,7 @@ test('refused puts stop client service only at a majority of nodes, and only if 
   expect([stateOf(true, null), stateOf(true, true, false)]).toEqual(['impaired', 'impaired']);
 });
 
-test('findings that stop clients come first, and a finding names each node once, in order', () => {
+test('in the list of problems that clients have, those that stop service come first, and each names its nodes once, in order', () => {
   const reversed = nodes({ 1: 'dropped', 2: 'dropped' }, { 3: { stalledMs: 3000 } }).toReversed();
   expect(judgeClientService(reversed).findings).toEqual([
     { kind: 'stalled', memberSlots: [3], seenBy: [] },
@@ -141,12 +141,12 @@ test('findings that stop clients come first, and a finding names each node once,
   ]);
 });
 
-test('closed ports count as stopped service once no client was served for more than 5 s', () => {
+test('closed client ports count as stopped service once no client was served for more than 5 s', () => {
   const stateAt = (servedMsAgo: number) => judgeClientService(nodes(allDropped, { 1: { servedMsAgo } })).state;
   expect([stateAt(5000), stateAt(5001)]).toEqual(['impaired', 'stopped']);
 });
 
-test('service is stopped if one node refuses clients that it had served, whatever another node refuses', () => {
+test('service counts as stopped if one node refuses clients that it served before, even if another only refuses clients that never worked', () => {
   const refusal = (wasServed: boolean): ClientRefusal => ({ reason: 'denied', forMs: 8000, wasServed });
   const refusing = nodes({}, { 1: { refusal: refusal(true) }, 2: { refusal: refusal(false) } });
   expect(judgeClientService(refusing).state).toBe('stopped');

@@ -5,14 +5,14 @@ import { clientServiceHeadline, describeClientFinding, runbookForClientFinding }
 const finding = (kind: ClientFinding['kind'], seenBy: number[] = []) => ({ kind, memberSlots: [1, 2], seenBy });
 const nameOf = (slot: number) => `node-${slot}`;
 
-it('the headline comes from the first finding, and distinguishes all clients from some clients', () => {
+it('the status headline describes the first problem that clients have, and says whether all clients or only some are affected', () => {
   const findings = [finding('denied'), finding('dropped')];
   expect(clientServiceHeadline({ state: 'stopped', findings })).toBe('Clients are refused.');
   expect(clientServiceHeadline({ state: 'impaired', findings })).toBe('Some clients are refused.');
   expect(clientServiceHeadline({ state: 'served', findings: [] })).toBeNull();
 });
 
-it('a client finding names the affected nodes, and the observers', () => {
+it('the description of a problem that clients have names the affected nodes, and from where it was observed', () => {
   expect(describeClientFinding(finding('timedOut'), nameOf)).toBe('Requests to node-1 and node-2 time out.');
   expect(describeClientFinding(finding('dropped', [CONSOLE_MEMBER_SLOT, 3]), nameOf)).toMatch(
     /\(seen from this console and node-3\)\.$/,
@@ -25,12 +25,12 @@ it('a stalled log is described as writes that no quorum stores in time, not as l
   );
 });
 
-it('a client finding links to the runbook of its cause, or to the general runbook', () => {
+it('a problem that clients have links to the runbook of its cause, or to the general runbook', () => {
   const runbooks = [finding('expired'), finding('putsRefused'), finding('dropped')].map(runbookForClientFinding);
   expect(runbooks).toEqual(['certificates-expired', 'quota-reached', 'clients-not-served']);
 });
 
-it('the headline of a standby that turns a client away does not suggest that it serves others', () => {
+it('the status headline of a standby cluster that turns a client away says "Clients are refused", not "Some clients"', () => {
   const findings = [{ kind: 'turnedAway' as const, memberSlots: [1], seenBy: [] }];
   expect(clientServiceHeadline({ state: 'impaired', findings })).toBe('Clients are refused.');
 });

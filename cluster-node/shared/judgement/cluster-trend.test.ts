@@ -13,8 +13,8 @@ function after(times: readonly Partial<CommitLatencySample>[], trend = newTrend(
 const isSlowAfter = (...given: Parameters<typeof after>) => after(...given) !== null;
 const taking = (commitP99Ms: number, length = 1) => Array.from({ length }, () => ({ commitP99Ms }));
 
-describe('the time at which clients were last served', () => {
-  it('is the latest time that any sample has reported', () => {
+describe('the time at which a cluster last served clients', () => {
+  it("is the latest time that any node's status sample has reported", () => {
     const trend = newTrend();
     after([{}], trend);
     expect(trend.clientAtUnixMs).toBeNull();
@@ -23,7 +23,7 @@ describe('the time at which clients were last served', () => {
   });
 });
 
-describe('commits', () => {
+describe("in the cluster's latency trend, commits", () => {
   it.each([
     [20, 100, true],
     [20, 99, false],

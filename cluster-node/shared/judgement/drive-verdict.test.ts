@@ -6,7 +6,7 @@ import { driveBaselineOf, driveIdentityOf, judgeDrive, driveName } from './drive
 
 const T = 1_700_000_000_000;
 
-describe('a drive', () => {
+describe('in the health rating from SMART data, a drive', () => {
   const names: Readonly<Record<string, string>> = {
     'ata-5': 'Reallocated_Sector_Ct',
     'ata-197': 'Current_Pending_Sector',
@@ -158,7 +158,7 @@ describe('a drive', () => {
     expect([levelSince(2), levelSince(1), levelSince(3)]).toEqual([standing, rising, standing]);
   });
 
-  it('lists what has changed since the baseline, and advises by how bad a rise is', () => {
+  it('gets a list of the counters that changed since its baseline reading, and advice that depends on how bad a rise is', () => {
     const now = drive({ 'ata-1': 9, 'ata-5': 2, 'ata-197': 0, 'ata-199': 2, 'nvme-media-errors': 0 });
     const judged = judgeDrive(now, baseline({ 'ata-1': 1, 'ata-5': 1, 'ata-197': 4, 'ata-199': 1 }));
     expect(judged.drive.changes.map(({ key, level }) => `${key} ${level}`)).toEqual([

@@ -21,7 +21,7 @@ import {
   verdictOn,
 } from './verdict-under-test.ts';
 
-it('no condition is reported just below each threshold', () => {
+it('the cluster health check reports no problem while stalls, timeouts, quota use and certificate expiry are just inside their thresholds', () => {
   const node = { ...serving({ stalledMs: 2999, writesTimeOutForMs: 6000 }), store: { bytes: 89, quotaBytes: 100 } };
   const certificatesExpireAtUnixMs = NOW + RENEW_CERTIFICATES_BEFORE_MS + 1;
   expect(conditionsOf([node, serving({ wroteMsAgo: 5000 })], { certificatesExpireAtUnixMs })).toEqual([]);
@@ -31,11 +31,11 @@ it('no condition is reported just below each threshold', () => {
 it.each([
   [499, 'ok Fine.'],
   [500, 'warn Fine, but node-3 keeps stalling.'],
-])('a starved node with fast syncs is reported only if commits are slow (%i ms)', (worstMs, expected) => {
+])('a CPU-starved node with a fast disk is reported only if commits are slow (%i ms)', (worstMs, expected) => {
   expect(say(third({ shortage: 'cpu', pauseMs: 400 }), { slowCommits: { worstMs } })).toBe(expected);
 });
 
-it('a node that reaches no client port has a poor line, but one closed port or path does not show that', () => {
+it("a node that reaches no peer's client port is diagnosed with a poor network connection, but not if only one port or path is closed", () => {
   const saturated = [
     probing({ 2: 'ok', 3: 'dropped' }),
     probing({ 1: 'ok', 3: 'dropped' }),
@@ -48,11 +48,11 @@ it('a node that reaches no client port has a poor line, but one closed port or p
   expect(conditionsOf(cut)).not.toContain('linePoor');
 });
 
-it('writes that time out at one node are no outage while those of another node are unknown', () => {
+it('writes that time out at one node do not count as a cluster outage while it is unknown how writes fare at another node', () => {
   expect(say([serving({ writesTimeOutForMs: 6000 }), {}])).toBe('warn Some clients get no responses.');
 });
 
-describe('the quorum', () => {
+describe('in the cluster health check, the quorum', () => {
   it.each([
     [2, 3, 'noMargin'],
     [1, 3, 'noQuorum'],
@@ -83,7 +83,7 @@ describe('the quorum', () => {
   });
 });
 
-it('the headline names a running change instead of its effects, but still names a lost host', () => {
+it("the cluster's status headline names an operator's running operation instead of its side effects, but still names a lost host", () => {
   const change = { state: 'running', clause: 'it runs' } as const;
   expect(say(third(alone), { change })).toBe('warn Fine; it runs.');
   expect(say(third('unreachable'), { change })).toBe('warn Fine, but node-3 does not respond; it runs.');
@@ -95,7 +95,7 @@ it('the headline names a running change instead of its effects, but still names 
   );
 });
 
-it('the headline prefers a current cause to the crashes of a node that runs again', () => {
+it("the cluster's status headline names a current problem rather than the past crashes of a node that runs again", () => {
   const crashed = { crashes: { count: 3, withinMs: 60_000, last: 'was killed' } };
   expect(say([crashed, {}, {}])).toBe('warn Fine, but node-1 keeps crashing.');
   expect(say([crashed, { slowSyncMs: 2000 }, {}])).toBe('warn Fine, but node-2 has a slow disk.');
@@ -106,7 +106,7 @@ it('a snapshot that fails with ENOSPC is diagnosed as a full disk', () => {
   expect(verdictOn(third({ alarms: [alarm] })).findings.map(({ diagnosis }) => diagnosis?.name)).toEqual(['diskFull']);
 });
 
-it('all alarms of a node form one health problem, with the key that earlier releases use', () => {
+it('all alarms of a node are merged into one health problem, under the identifier that earlier releases use', () => {
   const alarms = [
     { kind: 'unknown', text: 'node-2 differs. Why?' },
     { kind: 'diskFull', text: 'no space is left' },
@@ -122,7 +122,7 @@ it('all alarms of a node form one health problem, with the key that earlier rele
   ]);
 });
 
-it.each(linkProblemSchema.options.filter(isLinkRefusal))('the refusal %s is not blamed on the network', (flaw) => {
+it.each(linkProblemSchema.options.filter(isLinkRefusal))('a peer refused for %s is no network fault', (flaw) => {
   expect(conditionsOf(third(refusing(flaw, 1, 2)))).not.toContain('nodeCutOff');
   expect(conditionsOf([alone, refusing(flaw, 1, 3), refusing(flaw, 1, 2)])).not.toContain('nodeIsolated');
 });
@@ -130,11 +130,11 @@ it.each(linkProblemSchema.options.filter(isLinkRefusal))('the refusal %s is not 
 it.each([
   [64, 'node-1 and node-3'],
   [600, 'all 3 nodes'],
-])('beside two very slow disks, a write that has waited for %i ms blames %s', (syncWaitMs, nodes) => {
+])('beside two very slow disks, an fsync pending for %i ms blames the disks of %s', (syncWaitMs, nodes) => {
   expect(say([{ slowSyncMs: 2100 }, { syncWaitMs }, { slowSyncMs: 720 }])).toContain(`${nodes} have a slow disk`);
 });
 
-it('a cut-off node whose clients time out is reported as the cause of their failures', () => {
+it("the health check names a cut-off node as the cause when that node's clients time out", () => {
   const stranded = { ...alone, ...serving({ failing: [{ client: 'shop', failure: 'timedOut' }] }) };
   expect(say(third(alone))).toBe('warn Fine, but node-3 has lost contact with the leader.');
   expect(say(third(stranded))).toBe('warn Some clients get no responses: node-3 has lost contact with the leader.');
@@ -145,7 +145,7 @@ it('a cut-off node whose clients time out is reported as the cause of their fail
   expect(say(third({ serving: stranded.serving }))).toBe('ok Fine.');
 });
 
-it('the headline names a client whose requests keep failing although its other requests succeed', () => {
+it("the cluster's status headline names a client whose requests keep failing although its other requests succeed", () => {
   const verdict = verdictOn(third(serving({ failing: [{ client: 'billing', failure: 'tooLarge' }] })));
   expect(healthHeadlineOf(verdict, 'Fine')).toBe('Some clients are refused: requests of billing keep failing.');
   expect(healthProblemsOf(verdict)).toMatchObject([{ kind: 'clientsImpaired', causeName: 'requestRefused' }]);
@@ -186,7 +186,7 @@ it.each([
   expect(found.map(({ condition, diagnosis }) => [condition, diagnosis?.name])).toEqual([['nodeCutOff', cause]]);
 });
 
-it('a link is not reported as slow if only one end finds it slow, because the other may be pausing', () => {
+it("a peer link is not reported as slow if only one end finds it slow, because the other node's process may be pausing", () => {
   expect(verdictOn([slowTo(3), slowTo(3), {}]).findings).toEqual([]);
 });
 
@@ -198,23 +198,23 @@ it.each([
   expect(findings.some(({ condition }) => condition === 'linksSlow')).toBe(isNamed);
 });
 
-describe('a lost quorum beside an injected fault', () => {
+describe('a lost quorum during a deliberately injected fault', () => {
   const outageOf = (nodes: Node[], kind: FaultKindName, nodeIds: string[]) => {
     const verdict = verdictOn(nodes, { faults: [{ name: kind, kind, nodeIds }] });
     return { ...healthProblemsOf(verdict).find(isOutage), headline: healthHeadlineOf(verdict, '') };
   };
   const everywhere = ['n-1', 'n-2', 'n-3'];
 
-  it('is not due to a delay if two hosts are silent', () => {
+  it('is not attributed to an injected network delay if two hosts are silent', () => {
     const outage = outageOf(['unreachable', 'unreachable', alone], 'slowLinks', everywhere);
     expect([outage.condition, outage.isDueToFault]).toEqual(['noQuorum', undefined]);
   });
 
-  it('is due to a delay if all nodes run and elect no leader', () => {
+  it('is attributed to an injected network delay if all nodes run and elect no leader', () => {
     expect(outageOf([electing, electing, electing], 'slowLinks', everywhere).isDueToFault).toBe(true);
   });
 
-  it('is due to a kill only if the kill reaches every absent node', () => {
+  it('is attributed to an injected kill only if the kill targeted every absent node', () => {
     expect(outageOf(['exited', 'exited', alone], 'kill', ['n-1', 'n-2']).isDueToFault).toBe(true);
     const outage = outageOf(['exited', 'unreachable', alone], 'kill', ['n-1']);
     expect([outage.isDueToFault, outage.headline]).toEqual([

@@ -38,7 +38,7 @@ function scene(watched: readonly string[] = []) {
   return { world, prober, after };
 }
 
-test('a probed path counts as broken after some seconds of failures, and as ok after one success', async () => {
+test("the network path to a node's client port counts as broken after some seconds of failed probes, and as ok after one success", async () => {
   const { world, prober, after } = scene();
   expect(await after(9000)).toBe('ok');
   expect(world.calls).toBe(3);
@@ -49,7 +49,7 @@ test('a probed path counts as broken after some seconds of failures, and as ok a
   expect(await after(2500)).toBe('ok');
 });
 
-test('one failed probe does not mark a path as broken, even if the prober slept through it', async () => {
+test("one failed probe does not mark the path to a node's client port as broken, even if the probing process slept through it", async () => {
   const { world, after } = scene();
   await after(3000);
   Object.assign(world, { result: 'unanswered', tookMs: 2000 });
@@ -58,7 +58,7 @@ test('one failed probe does not mark a path as broken, even if the prober slept 
   expect(await after(STEP_MS)).toBe('ok');
 });
 
-test('a path that never worked is not watched and rarely probed, unless a certificate has expired', async () => {
+test('a client port that was never reachable is not reported as broken and is rarely probed, unless a certificate has expired', async () => {
   const { world, prober, after } = scene();
   world.result = 'rejected';
   expect([await after(600_000), prober.isInDoubt]).toEqual(['notWatched', false]);
@@ -67,7 +67,7 @@ test('a path that never worked is not watched and rarely probed, unless a certif
   expect(await after(61_000)).toBe('expired');
 });
 
-test('the prober remembers across a restart that a path has worked, but not across an address change', async () => {
+test('the prober of client ports remembers across a restart that a port was reachable, but not across an address change', async () => {
   const first = scene();
   await first.after(1000);
   const again = scene(first.world.watched);
@@ -77,7 +77,7 @@ test('the prober remembers across a restart that a path has worked, but not acro
   expect(await again.after(4000)).toBe('notWatched');
 });
 
-test('failed probes do not count while the node is down or unseen, nor afterwards', async () => {
+test("failed probes of a node's client port do not count while that node is down or out of contact, nor afterwards", async () => {
   const { world, after } = scene();
   await after(3000);
   Object.assign(world, { result: 'dropped', tookMs: 2000 });
@@ -90,14 +90,14 @@ test('failed probes do not count while the node is down or unseen, nor afterward
   expect(await after(2500)).toBe('untried');
 });
 
-test("a probe that fails for the prober's own lack of resources marks no path as broken", async () => {
+test("a probe of a client port that fails for the prober's own lack of resources does not mark the port as unreachable", async () => {
   const { world, after } = scene();
   await after(3000);
   world.result = null;
   expect(await after(20_000)).toBe('untried');
 });
 
-test('an operator may accept a closed path, which is watched again once it works', async () => {
+test('an operator may dismiss an unreachable client port as intended, and it is monitored again once it has been reachable', async () => {
   const { world, prober, after } = scene();
   await after(3000);
   expect(prober.unwatchBroken()).toEqual([]);

@@ -17,7 +17,7 @@ const member = (memberSlot: number) => ({
   clientPort: 7001,
 });
 
-test('a configuration decodes to what was encoded, whatever characters its texts have', () => {
+test('a membership configuration decodes from its log entry to what was encoded, whatever characters its texts have', () => {
   const configuration = firstConfiguration([member(3), member(1)]);
   expect(votersOf(configuration)).toEqual([1, 3]);
   expect(configuration.nextMemberSlot).toBe(4);
@@ -26,7 +26,7 @@ test('a configuration decodes to what was encoded, whatever characters its texts
   expect(decodeConfiguration(value)).toEqual(configuration);
 });
 
-test('other values are not taken for a configuration, and a damaged configuration is refused', () => {
+test('other log entries are not taken for a membership configuration, and a damaged configuration entry is refused', () => {
   expect(isConfigurationValue(new Uint8Array(0))).toBe(false);
   expect(isConfigurationValue(Uint8Array.of(1, 2))).toBe(false);
   const value = encodeConfiguration(firstConfiguration([member(1)]));

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { RecentNetworkPathProblems } from './link-problems.ts';
 
-test('a link that connects again is no longer reported as losing large packets', () => {
+test('a peer link that connects again is no longer reported as losing large packets', () => {
   const flaws = new RecentNetworkPathProblems();
   flaws.record(2, 'largePackets', 0);
   flaws.record(2, 'corrupted', 0);

@@ -18,7 +18,7 @@ it.each<[kind: string, field: string, min: number, max: number]>([
   expect(around(min, max, step).map((value) => isTaken({ kind, [field]: value }))).toEqual([false, true, true, false]);
 });
 
-it('a partition fault accepts 1 to 1,000 links between the member slots 1 to 1,023', () => {
+it('an injected network partition may cut 1 to 1,000 links, between the member numbers 1 to 1,023', () => {
   const cuts = (some: object[]) => isTaken({ kind: 'partition', links: some });
   const answers = [
     around(1, 1000).map((length) => cuts(Array.from({ length }, () => ({ from: 1, to: 2 })))),
@@ -28,22 +28,22 @@ it('a partition fault accepts 1 to 1,000 links between the member slots 1 to 1,0
   for (const taken of answers) expect(taken).toEqual([false, true, true, false]);
 });
 
-it("a fault's lease lasts 100 ms to an hour, and a pause under systemd at most 15 s", () => {
+it("an injected fault's time to live is 100 ms to an hour, and an injected process pause under systemd lasts at most 15 s", () => {
   const leases = (ttlMs: number) =>
     faultLeaseSchema.safeParse({ faultId: 'f-00000001', fault: { kind: 'kill' }, ttlMs });
   expect(around(100, 3_600_000).map((ttlMs) => leases(ttlMs).success)).toEqual([false, true, true, false]);
   expect(MAX_NODE_PAUSE_MS).toEqual({ home: 3_600_000, system: 15_000 });
 });
 
-it('a fault with a missing setting or a fraction of a millisecond is refused', () => {
+it('a fault injection with a missing setting or a fraction of a millisecond is refused', () => {
   expect([{ kind: 'crashLoop' }, { kind: 'crashLoop', upMs: 100.5 }].map(isTaken)).toEqual([false, false]);
 });
 
-it('a pause is a valid fault, but not one that a node accepts', () => {
+it('a process pause is a valid fault to inject, but a node refuses a request to inject it into itself', () => {
   expect([faultSchema.safeParse({ kind: 'pause' }).success, isTaken({ kind: 'pause' })]).toEqual([true, false]);
 });
 
-it('only stop, kill, crash loop, power cut and failing disk faults end the process', () => {
+it("of the injectable faults, only stop, kill, crash loop, power cut and failing disk end the node's process", () => {
   const ending = ['stop', 'kill', 'crashLoop', 'powerCut', 'failingDisk'] as const;
   const others = ['partition', 'pause', 'slowDisk', 'stalledDisk', 'fullDisk', 'starvedCpu'] as const;
   expect([...ending, ...others].filter(faultEndsProcess)).toEqual(ending);

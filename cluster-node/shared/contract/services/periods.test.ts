@@ -20,27 +20,27 @@ function shown(...given: Parameters<typeof restorableRangesOf>) {
   ];
 }
 
-it("a backup's chain has the segments that overlap it and each other, up to the first gap", () => {
+it('a backup can be rolled forward through the archived log segments that overlap it and each other, up to the first gap', () => {
   const row = [segment(5, 20), segment(15, 30), segment(31, 30, { untilUnixMs: 35 })];
   const others = [segment(1, 4), segment(16, 20), segment(32, 40), segment(31, 50, { generationId: SECOND })];
   expect(segmentChainAfter(backup(10), [...row.toReversed(), ...others])).toEqual(row);
   expect(segmentChainAfter({ revision: 10, createdAtUnixMs: 10 }, row)).toEqual([]);
 });
 
-it('all backups that the archived log connects form one restorable period', () => {
+it('all backups that the archived log connects form one period for point-in-time restore', () => {
   expect(shown([backup(25), backup(10), backup(2)], [segment(11, 20), segment(21, 30)])).toEqual(['10..30']);
   expect(shown([backup(10), { ...backup(20), createdAtUnixMs: 99 }], [segment(11, 20)])).toEqual(['10..99']);
   expect(shown([backup(10), backup(20)], [])).toEqual([]);
   expect(shown([], [segment(1, 20)])).toEqual([]);
 });
 
-it('missing segments are reported as a gap, which the next backup closes', () => {
+it('missing archived log segments are reported as a gap in point-in-time restore, which the next backup closes', () => {
   const segments = [segment(11, 20), segment(31, 40), segment(41, 50)];
   expect(shown([backup(10)], segments)).toEqual(['10..20', 'logMissing 20..']);
   expect(shown([backup(10), backup(35)], segments)).toEqual(['10..20', '35..50', 'logMissing 20..35']);
 });
 
-it('restorable periods never span generations or clusters', () => {
+it('a period for point-in-time restore never spans two clusters, or a restore or recovery of one cluster', () => {
   const segments = [
     segment(11, 20),
     segment(21, 30, { generationId: SECOND }),

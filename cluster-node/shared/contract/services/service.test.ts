@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { withServiceDuties, withServiceSettings } from './service.ts';
 
-test("a standby gets the source's settings, loses those that the source has dropped, and keeps its placement", () => {
+test("a standby cluster copies its source's settings, drops those that the source has dropped, and keeps its own leader placement", () => {
   const own = { leaderSite: 'west', quotaBytes: 1, maxTxnOps: 256 };
   const source = { leaderSite: 'east', listenMetrics: { port: 2381 }, maxTxnOps: 512 };
   expect(withServiceSettings(own, source)).toEqual({ leaderSite: 'west', maxTxnOps: 512 });
 });
 
-test("a standby gets the source's receivers and backups with their secrets, and keeps its silences, proxy and login", () => {
+test("a standby cluster copies its source's alert receivers and backup settings with their secrets, but not its silences, proxy or login", () => {
   const receiver = (name: string) => ({ name, kind: 'webhook' as const, origin: 'https://example.org' });
   const standby = { name: 'orders', etcdClusterId: '1', endpoints: ['https://db1:2379'] };
   const own = {

@@ -27,16 +27,16 @@ const examples = Array.from({ length: 3000 }, (_, seed) => {
 });
 const explained = examples.flatMap(({ ranked: [main], ...one }) => (main ? { ...one, main } : []));
 
-describe('when causes are ranked for random incidents,', () => {
-  test('some effects have a cause and some have none', () => {
+describe('when the possible root causes of randomly generated incidents are ranked,', () => {
+  test('some incidents get a cause and some get none, so that the samples cover both', () => {
     expect(explained.length / examples.length).toSatisfy((share: number) => share > 0.3 && share < 0.9);
   });
 
-  test('the main cause begins no later than its effect', () => {
+  test('the main cause begins no later than the incident that it explains', () => {
     expect(explained.filter(({ main }) => main.fromUnixMs >= CAUSE_DATING_MS)).toEqual([]);
   });
 
-  test('causes are named only if they cover most of a long effect', () => {
+  test('causes are named only if they were present during most of a long incident', () => {
     for (const { length, candidates } of explained) {
       const isCovered = (ms: number) =>
         candidates.some((one) => one.fromUnixMs <= ms && ms < one.toUnixMs + RECOVERY_MS);
@@ -45,7 +45,7 @@ describe('when causes are ranked for random incidents,', () => {
     }
   });
 
-  test("an operator's later action is never a cause, and does not replace the main cause", () => {
+  test("an operator's action after the incident began is never a cause, and does not replace the main cause", () => {
     for (const { random, length, effect, candidates, main } of explained) {
       const name = random.pick(acts.filter((act) => candidates.every((one) => one.name !== act)));
       const from = random.integer(ACT_DATING_MS / 1000, length + 10);
@@ -55,7 +55,7 @@ describe('when causes are ranked for random incidents,', () => {
     }
   });
 
-  test('a cause that spans the effect from its beginning outranks those that are late or brief', () => {
+  test('a cause that spans the incident from its beginning outranks those that are late or brief', () => {
     for (const { random, length, effect, candidates } of examples.filter((one) => one.length >= 30)) {
       const lesser = candidates.filter((one) => one.fromUnixMs >= CAUSE_DATING_MS || one.toUnixMs < length * 500);
       const whole = { name: random.pick(others.filter((name) => lesser.every((one) => one.name !== name))), ...effect };
@@ -63,7 +63,7 @@ describe('when causes are ranked for random incidents,', () => {
     }
   });
 
-  test('the cause of an open incident does not change after its first 80 seconds', () => {
+  test('the root cause named for an ongoing incident does not change after its first 80 seconds', () => {
     const settled = examples.slice(0, 300).map(({ random }) => {
       const few = [undefined, random.pick(acts), ...random.shuffled(others).slice(0, 3)];
       const spells = Array.from({ length: 400 }, () =>
@@ -88,7 +88,7 @@ function heldOver(named: readonly (CauseName | undefined)[]) {
   });
 }
 
-test('an early symptom that returns for a second does not replace the established cause', () => {
+test("an early symptom that returns for a second does not replace an incident's established root cause", () => {
   const named = Array.from({ length: 310 }, (_, at) => (at <= 5 || at === 300 ? 'clientPortBlocked' : 'linkSlow'));
   expect(new Set(heldOver(named).slice(20))).toEqual(new Set(['linkSlow']));
 });
@@ -98,7 +98,7 @@ test('a problem that is first seen half an hour into an incident is not its caus
   expect(new Set(heldOver(named))).toEqual(new Set([undefined]));
 });
 
-test('an early symptom is replaced as the cause by a lasting problem that is detected later', () => {
+test("an early symptom is replaced as an incident's root cause by a lasting problem that is detected later", () => {
   const sightings = [
     { name: 'clientPortBlocked', nodes: [], ...seconds(1, 5) },
     { name: 'linkSlow', nodes: [], ...seconds(6, 68) },
@@ -106,12 +106,12 @@ test('an early symptom is replaced as the cause by a lasting problem that is det
   expect(heldCauseOf(sightings, { ...seconds(0, 68), kind: 'clientsImpaired' })?.name).toBe('linkSlow');
 });
 
-test('a lasting cause that is first named later than any detector needs is not the cause', () => {
+test("a lasting problem is named as an incident's root cause if first detected 18 s into it, but not if only after 30 s", () => {
   const namedFrom = (second: number) => Array.from({ length: 90 }, (_, at) => (at < second ? undefined : 'diskFailed'));
   expect([18, 30].map((second) => heldOver(namedFrom(second)).at(-1))).toEqual(['diskFailed', undefined]);
 });
 
-test.each(faultKinds)('the fault %s explains only catching up at a node that it does not touch', (kind) => {
+test.each(faultKinds)('injecting %s explains nothing but catch-up on an untouched node', (kind) => {
   const fault = { kind, nodeIds: ['n-1'] };
   expect(names.filter((name) => name !== 'catchUp' && isWithinReach(fault, name, ['n-2']))).toEqual([]);
 });

@@ -21,13 +21,13 @@ const calm = () => peer(60, 20);
 const silent = (second: number) => peer(second * 1000 + 50, 0, null);
 const lossy = () => ({ ...peer(1100, 5), tcpRetransmits: 8 });
 
-it('a link is reported as cut after ten seconds of silence, until a heartbeat arrives', () => {
+it('a peer link is reported as cut after ten seconds of silence, until a heartbeat arrives', () => {
   const found = verdictsOn([2, calm], [12, silent], [1, () => peer(12_500, 10)]);
   expect(found.map(({ longSilent }) => longSilent?.length).join('')).toBe('000000000001110');
   expect(found.filter(({ lossyLinks }) => lossyLinks)).toEqual([]);
 });
 
-it('packet loss is reported while it lasts, and a silence during it is not taken for a cut', () => {
+it('packet loss on a peer link is reported while it lasts, and a silence during it is not taken for a cut link', () => {
   const found = verdictsOn([4, lossy], [11, silent], [2, lossy], [4, calm]);
   expect(found.map(({ lossyLinks }) => Number(lossyLinks?.[0]?.isProven ?? 0)).join('')).toBe('000111111111100111100');
   expect(found.flatMap(({ longSilent }) => longSilent)).toEqual([]);
@@ -37,7 +37,7 @@ it.each([
   ['near the election timeout', peer(60, 20, 250), '00001111100'],
   ['well below it', peer(60, 20, 150), '00000000000'],
   ['that a pause prolongs', { ...peer(60, 20, 600), longestPauseMs: 500 }, '00000000000'],
-])('only lasting slow round trips are reported, without a baseline: %s', (_, figures, wanted) => {
+])('a peer link is reported as slow only for lasting, very slow round trips: %s', (_, figures, wanted) => {
   const found = verdictsOn([7, () => figures], [2, () => peer(900, 0, null)], [2, calm]);
   expect(found.map(({ slowLinks = [] }) => slowLinks.length).join('')).toBe(wanted);
 });
@@ -80,7 +80,7 @@ it.each([
   [{ longestPauseMs: 500, cpuRunMs: 50, cpuWaitMs: 100 }, '0000'],
   [{ longestPauseMs: 2000, cpuRunMs: 1900, cpuWaitMs: 100 }, '0000'],
   [{ longestPauseMs: 2000, cpuRunMs: 50, cpuWaitMs: 1200 }, '0000'],
-])('a long pause is briefly reported as a freeze, unless the node ran or waited for a CPU: %j', (figures, wanted) => {
+])('a pause is reported as a frozen process only if it was long and not spent on CPU: %j', (figures, wanted) => {
   const found = verdictsOn([1, () => figures], [3, calm]);
   expect(found.map(({ wasFrozen = false }) => Number(wasFrozen)).join('')).toBe(wanted);
 });

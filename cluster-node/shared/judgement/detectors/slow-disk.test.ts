@@ -32,7 +32,7 @@ it.each([
   expect(reported(course)).toBe(expected);
 });
 
-it('the slow disk detector does not blame the disk for slow syncs that pauses explain', () => {
+it('the slow disk detector does not blame the disk for slow fsyncs that pauses of the process explain', () => {
   const detector = new SlowDiskDetector();
   const verdicts = [200, 10, 200].map((longestPauseMs) => detector.take({ ...seconds.s, longestPauseMs }));
   expect([verdicts, detector.report]).toEqual([[null, null, null], { slowSyncMs: 80, slowSyncPauseMs: 200 }]);
