@@ -16,7 +16,7 @@ it.for([
   [health(1, 152), health(1), 'slowLoop'],
   [health(99), health(1, 999), null],
   [health(1, 999), health(99), null],
-] as const)('a leader with %j and a peer with %j have the handover reason %s', ([own, other, reason]) => {
+] as const)('a leader with the health %j and a peer with %j give %s as reason to hand over', ([own, other, reason]) => {
   expect(leaderHandoverReason(own, other)).toBe(reason);
 });
 
@@ -36,7 +36,7 @@ it('an election is expected to wait for the slowest disk of the fastest connecte
 it.for([
   { own: health(999), rounds: [20, 420] },
   { own: FULL, rounds: range(0, 10).map((at) => 1 + 40 * at) },
-])('an impaired leader hands over to the fastest connected voter in the rounds $rounds', ({ own, rounds }) => {
+])('a leader with a slow or full disk hands over to the fastest voter in the rounds $rounds', ({ own, rounds }) => {
   const members = [...voters(6).members, { ...exampleMember(7), role: 'learner' } as const];
   const parts = coreParts({ configuration: { ...voters(7), members } });
   const comparison = new VoterHealthComparison(parts);

@@ -49,7 +49,7 @@ it.for<[string, (node: ReturnType<typeof parts>) => void]>([
   ['the decided slot never decreases (slot=0', ({ log }) => log.skipTo(0, null)],
   ['only decided slots are applied (upTo=2', ({ log }) => log.applied(2)],
   ['the configuration number only increases (next=1', ({ membership }) => membership.enter(voters(3))],
-])('the core throws when this invariant is violated: %s', ([diagnosis, mistake]) => {
+])('the Paxos core throws when this invariant is violated: %s', ([diagnosis, mistake]) => {
   const node = parts();
   expect(() => mistake(node)).toThrow(diagnosis);
 });
@@ -58,7 +58,7 @@ it.for([
   ['a ballot is durable before it is used', { waitsForDisk: () => false }],
   ['a node campaigns only with its own ballots (ballot=', { nextBallot: () => LOW }],
   ['only durable entries are acknowledged', { ownCount: (_: number, received: number) => received }],
-] as const)('a core with a deliberately broken rule fails the invariant: %s', ([diagnosis, broken]) => {
+] as const)('a Paxos core with a deliberately broken rule fails the invariant: %s', ([diagnosis, broken]) => {
   expect(() => {
     const node = new LoneCore({}, {}, broken).lead();
     node.propose(1);

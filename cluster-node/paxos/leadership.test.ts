@@ -48,7 +48,7 @@ describe('a leader decides a slot', () => {
     expect(node.lead().accepted(2, 2).delivered).toEqual([]);
   });
 
-  it('only after it has proposed the slot, although the followers count more', () => {
+  it('only after it has proposed the slot itself, even if the followers already acknowledge later slots', () => {
     const node = new LoneCore(
       { promised: MID, accepted: [entry(1, LOW), entry(2, LOW, 'stale')] },
       { maxBatchBytes: 2 },
@@ -68,7 +68,7 @@ describe('a leader decides a slot', () => {
     expect(node.run(10).sent('accept')).toEqual([]);
   });
 
-  it('but tells a follower without local readers at the next tick, unless its request waits or it reconnects', () => {
+  it('but tells a follower without reading clients only at the next tick, unless that follower forwarded a waiting write or has reconnected', () => {
     const node = establishedLeader();
     const notified = (slot: number) => {
       node.sync();
@@ -89,7 +89,7 @@ describe('a leader decides a slot', () => {
     expect(notified(5)).toEqual([2, 3]);
   });
 
-  it('and, if other slots are undecided, tells the origin at once and the others at the next tick', () => {
+  it('and, if other slots are undecided, tells the node that forwarded the write at once and the others at the next tick', () => {
     const node = establishedLeader();
     node.hear(3, { kind: 'forward', request: requestId(1, 3), value: Buffer.from('x'), hops: 0 });
     node.sync();
@@ -104,8 +104,8 @@ describe('a leader decides a slot', () => {
   });
 });
 
-describe("a leader's batches", () => {
-  it('are sent once per sync, within their size limit, with recovered entries first', () => {
+describe("a leader's batches of log entries", () => {
+  it('are sent once per disk sync, within their size limit, with the entries taken over from earlier leaders first', () => {
     const node = new LoneCore({ accepted: entries(1, 5, LOW) }, { maxBatchBytes: 4 }).lead();
     for (const sequence of [1, 2, 3]) expect(node.propose(sequence).written).toEqual([]);
     node.propose(4, 'oversized');
@@ -116,7 +116,7 @@ describe("a leader's batches", () => {
     expect(batches(3)).toEqual(['p3', 'oversized', '']);
   });
 
-  it('of recovered entries stay within the limit of undecided slots', () => {
+  it('taken over from earlier leaders stay within the limit of undecided slots', () => {
     const node = new LoneCore({ accepted: entries(1, 5, LOW) }, { maxUndecidedSlots: 2 }).lead();
     expect(node.sync().written).toEqual([]);
     expect(node.accepted(2, 1).written).toEqual(['v3']);
@@ -132,7 +132,7 @@ describe("a leader's batches", () => {
     expect(node.accepted(2, 328).sent('accept', 2)[0]?.entries[0]?.slot).toBe(329);
   });
 
-  it('are resent from the durable slot, only to reachable followers that lack them', () => {
+  it('are resent from the last slot that a follower has on disk, only to reachable followers that lack them', () => {
     const node = establishedLeader({ configuration: voters(5) });
     node.run(500, [2, 3]);
     expect(node.propose(1).sent('accept')).toMatchObject([{ to: 2 }, { to: 3 }]);
@@ -142,7 +142,7 @@ describe("a leader's batches", () => {
     expect(node.run(100, [2, 3]).sent('accept')).toMatchObject([{ to: 3, entries: [{ slot: 3 }], decidedUpTo: 2 }]);
   });
 
-  it('are replaced by a notice for a follower that lacks only decided slots, or the promise', () => {
+  it('are replaced by an empty accept with the decided slot for a follower that lacks only decided slots, or has not promised the ballot', () => {
     const node = new LoneCore({ decidedUpTo: 3 }).campaign();
     expect(node.promise(2).sent('accept', 3)).toMatchObject([
       { entries: [{ slot: 4 }] },
@@ -161,7 +161,7 @@ describe("the leader's record of a follower's progress", () => {
     ({ kind: 'accepted', ballot: LOW, durableUpTo, receivedUpTo }) as const;
   const overdueAt = (follower: FollowerProgress) => range(0, 3000).find((ms) => follower.isOverdue(ms));
 
-  it('ignores late answers, and frees the window for what has arrived', () => {
+  it('ignores outdated acknowledgements, and frees the send window for the entries that have arrived', () => {
     const follower = new FollowerProgress(OPTIONS, 0, 0);
     const { roomBytes } = follower;
     for (const upTo of [2, 4]) follower.onSent(upTo, 100, 0);

@@ -13,7 +13,7 @@ import {
 const leading = (leaderBallot: number, decidedUpTo: number) =>
   heartbeat({ believedLeader: 2, leaderBallot, decidedUpTo });
 
-describe('a decision notice', () => {
+describe("a leader's notice to a follower that slots are decided", () => {
   it.for([
     [LOW, []],
     [MID, ['v1', 'v2']],
@@ -42,7 +42,7 @@ describe('a decision notice', () => {
     expect([effects.delivered, effects.sent('catchUpRequest')]).toEqual([[], []]);
   });
 
-  it('is recorded once, with the next write or heartbeat', () => {
+  it("is written to the follower's log once, with the next write or heartbeat", () => {
     const node = new LoneCore({ accepted: entries(1, 2, LOW) });
     expect(node.accept(LOW, [], 1).records).toEqual([]);
     expect(node.run(100).records).toEqual([{ kind: 'decided', upTo: 1 }]);
@@ -50,7 +50,7 @@ describe('a decision notice', () => {
   });
 });
 
-describe('catch-up', () => {
+describe('a lagging node that fetches decided entries from its peers', () => {
   it('replaces an older acceptance on disk before it records the decision', () => {
     const effects = new LoneCore({ accepted: [entry(1, LOW, 'stale')] }).catchUp(2, [entry(1, MID)]);
     expect(effects.delivered).toEqual(['v1']);
@@ -73,7 +73,7 @@ describe('catch-up', () => {
     },
   );
 
-  it('skips known slots, and stops at a hole or a corrupt value', () => {
+  it('skips slots that it knows, and stops at a gap in the slots or a corrupt value', () => {
     const node = new LoneCore({ decidedUpTo: 1 });
     expect(node.catchUp(2, [...entries(1, 2, LOW), entry(4, LOW)]).delivered).toEqual(['v2']);
     expect(node.catchUp(2, [{ ...entry(3, LOW), digest: 1 }, entry(4, LOW)])).toMatchObject({
@@ -82,7 +82,7 @@ describe('catch-up', () => {
     });
   });
 
-  it('asks for one page after another until it has everything', () => {
+  it('asks for one page of entries after another until it has everything', () => {
     const node = new LoneCore();
     const after = (slot: number) => node.catchUp(2, [entry(slot, LOW)], { decidedUpTo: 3 }).sent('catchUpRequest');
     expect([1, 1, 2, 3].map(after)).toMatchObject([[{ fromSlot: 2 }], [], [{ fromSlot: 3 }], []]);
@@ -117,7 +117,7 @@ describe('catch-up', () => {
     ]);
   });
 
-  it('asks only peers that are ahead, and only when no slots are being decided', () => {
+  it('asks only peers that are ahead, and only while its own decided slot does not advance', () => {
     const node = new LoneCore({ accepted: entries(1, 1, LOW) });
     expect(node.run(100, [2], leading(LOW, 0)).sent('catchUpRequest')).toEqual([]);
     node.hear(2, leading(LOW, 5));
@@ -125,7 +125,7 @@ describe('catch-up', () => {
   });
 });
 
-describe('a peer that is behind', () => {
+describe('a lagging peer that asks this node for log entries', () => {
   const ask = (node: LoneCore, fromSlot: number) => node.hear(3, { kind: 'catchUpRequest', fromSlot });
 
   it('gets only decided entries, from memory or from disk', () => {
@@ -149,7 +149,7 @@ describe('a peer that is behind', () => {
   });
 });
 
-describe('a snapshot', () => {
+describe('a snapshot that a peer offers to a lagging node', () => {
   it('is fetched only if it is needed, and again after two minutes without an outcome', () => {
     const node = new LoneCore({ decidedUpTo: 3 });
     const offer = (fromSlot: number, snapshotSlot: number) =>
@@ -162,7 +162,7 @@ describe('a snapshot', () => {
     expect(offer(4, 9)).toBe(1);
   });
 
-  it('brings its configuration into force before the entries after it are decided', () => {
+  it('brings its membership into force before the entries after it are decided', () => {
     const node = new LoneCore();
     node.accept(LOW, [entry(6, LOW, voters(5, 3)), entry(7, LOW)], 6);
     node.give({ kind: 'snapshotInstalled', barrier: null, slot: 5, configuration: voters(4, 2) });

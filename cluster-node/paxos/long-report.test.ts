@@ -35,8 +35,8 @@ function campaign() {
 
 const reports = (cluster: DiskCluster, member: number): PromiseMessage[] => cluster.messagesOf(member, 'promise');
 
-describe('a promise of many pages', () => {
-  it('sends each page once, and the new leader decides all reported slots', () => {
+describe('a Paxos promise whose accepted entries fill many messages (pages)', () => {
+  it('has each page sent once, and the new leader decides all reported slots', () => {
     const { cluster, others } = backlog();
     const before = others.map((member) => reports(cluster, member).length);
     for (const member of others) cluster.restart(member);
@@ -106,7 +106,7 @@ describe('a promise of many pages', () => {
     expect(cluster.events(candidate, 'becameLeader')).toEqual([{ kind: 'becameLeader', ballot, fromSlot: 1 }]);
   });
 
-  it("delays the acceptors' own campaigns for longer than a short report does, but not indefinitely", () => {
+  it("delays the acceptors' own campaigns for longer than a short promise does, but not indefinitely", () => {
     const { cluster, gone, others } = backlog();
     for (const member of others) cluster.restart(member);
     const ballot = 1024 * 1000 + gone;

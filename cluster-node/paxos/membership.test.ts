@@ -25,7 +25,7 @@ function expectLevel(cluster: DiskCluster, members: readonly number[]): void {
   expect(levels[0]?.behind).toBeNull();
 }
 
-describe('a stop entry', () => {
+describe('a log entry that changes the membership (a stop entry)', () => {
   it('ends the configuration, and its leader immediately leads the next one under a higher ballot', () => {
     const { cluster, leader } = led();
     cluster.propose(leader, 'before', 1);
@@ -208,7 +208,7 @@ describe('a learner', () => {
   });
 });
 
-describe('quorum sizes', () => {
+describe('changed quorum sizes', () => {
   it('apply from the next slot on, to both decisions and elections', () => {
     const { cluster, leader, others } = led([1, 2, 3, 4, 5]);
     const sizes = (phase1: number, phase2: number) =>

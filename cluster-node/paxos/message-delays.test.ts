@@ -11,7 +11,7 @@ const inviteesOf = (cluster: DistantCluster) =>
   );
 const farThird = (nearMs: number) => (from: number, to: number) => (from === THIRD || to === THIRD ? 30 : nearMs);
 
-describe('the number of one-way delays', () => {
+describe('the latency, counted in one-way network delays,', () => {
   interface Row {
     readonly of: string;
     readonly ms: (cluster: DistantCluster) => number;
@@ -37,7 +37,7 @@ describe('the number of one-way delays', () => {
       watched: [FOLLOWER],
       delays: [1, 2, 3],
     },
-  ])('of $of is $delays with 3 voters, 5 voters, and 0.8.0', ({ ms, watched = [], delays }) => {
+  ])('of $of is $delays with 3 voters, 5 voters, and release 0.8.0', ({ ms, watched = [], delays }) => {
     const layouts = [{ voters: 3 }, { voters: 5 }, { voters: 3, old: ALL }];
     expect(layouts.map((layout) => ms(new DistantCluster({ ...layout, watched })) / ONE_WAY_MS)).toEqual(delays);
   });
@@ -57,7 +57,7 @@ describe('the number of one-way delays', () => {
     { old: [THIRD], delays: 2 },
     { old: [FOLLOWER], delays: 4 },
     { old: [LEADER], delays: 4 },
-  ])('at a follower is $delays if member $old runs 0.8.0', ({ old, delays }) => {
+  ])('of a write or read at a follower is $delays if member $old runs release 0.8.0', ({ old, delays }) => {
     const cluster = new DistantCluster({ voters: 3, old });
     expect([cluster.writeMs(FOLLOWER), cluster.readMs(FOLLOWER)]).toEqual([delays * ONE_WAY_MS, delays * ONE_WAY_MS]);
   });
@@ -90,7 +90,7 @@ describe('a hung disk that nobody has reported yet', () => {
     { about: 'while the third node is down, so that nothing is decided', watched: ALL, down: THIRD },
     { about: 'with two near nodes and a far one', watched: ALL, oneWayMs: farThird(1) },
   ])('$about', (given) => {
-    it.for(ALL)('delays no read more than with 0.8.0, at member %i', (hung) => {
+    it.for(ALL)('delays no read more than in release 0.8.0, if the disk is that of member %i', (hung) => {
       const before = readTimesMs({ ...given, old: ALL }, hung);
       expect(Math.max(...before)).toBeLessThan(100);
       expect(readTimesMs(given, hung).filter((ms, at) => ms > (before[at] ?? 0))).toEqual([]);
@@ -98,7 +98,7 @@ describe('a hung disk that nobody has reported yet', () => {
   });
 });
 
-it('a busy follower that polls only its near leader waits for no disk if another member is invited', () => {
+it('a busy follower that confirms reads with only its nearby leader waits for no hung disk if the voters send their votes to another member', () => {
   const cluster = new DistantCluster({ voters: 3, watched: [THIRD], oneWayMs: () => 1 });
   for (const member of ALL) cluster.hanging.add(member);
   cluster.write(LEADER);
@@ -108,7 +108,7 @@ it('a busy follower that polls only its near leader waits for no disk if another
 });
 
 describe('a leader', () => {
-  it('invites to the vote exchange only the members at which a client waits', () => {
+  it('has the voters send their votes directly only to the members at which a client waits', () => {
     const cluster = new DistantCluster({ voters: 5, watched: [THIRD] });
     cluster.writeMs(FOLLOWER);
     expect(inviteesOf(cluster)).toEqual(new Set([FOLLOWER, THIRD]));
@@ -116,13 +116,13 @@ describe('a leader', () => {
     expect(sent.filter(({ to, message }) => message.kind === 'accepted' && to > THIRD)).toEqual([]);
   });
 
-  it('invites no member to the vote exchange if there is no network delay', () => {
+  it('has the voters send their votes directly to no other member if there is no network delay', () => {
     const cluster = new DistantCluster({ voters: 3, watched: ALL, oneWayMs: () => 0 });
     cluster.writeMs(FOLLOWER);
     expect(inviteesOf(cluster)).toEqual(new Set());
   });
 
-  it('invites near members to the vote exchange only for a write that is alone in flight', () => {
+  it('has the voters send their votes directly to nearby members only for a write that is alone in flight', () => {
     const cluster = new DistantCluster({ voters: 3, oneWayMs: () => 1 });
     for (let count = 0; count < 3; count++) cluster.write(LEADER);
     cluster.writeMs(THIRD);
@@ -136,7 +136,7 @@ describe('a leader', () => {
     { health: { syncMs: 10 }, invitees: [FOLLOWER] },
     { health: { syncMs: 60 }, invitees: [] },
     { health: { isDiskFull: true }, invitees: [] },
-  ])('invites $invitees if the nearer follower reports $health', ({ health, invitees }) => {
+  ])('has votes sent directly to members $invitees if the nearer follower reports $health', ({ health, invitees }) => {
     const cluster = new DistantCluster({ voters: 3, oneWayMs: farThird(10) });
     cluster.give(FOLLOWER, { kind: 'health', health: { ...HEALTHY, ...health } });
     cluster.run(100);

@@ -13,7 +13,7 @@ import {
 
 const members = (peers: readonly { member: number }[]) => peers.map(({ member }) => member);
 
-describe('a peer', () => {
+describe('a peer, as a node tracks it by heartbeats,', () => {
   it("counts as connected for one timeout after a heartbeat and a reply, excluding this node's stalls", () => {
     const { peers, out, hear, reply } = coreParts();
     hear(2);
@@ -33,13 +33,13 @@ describe('a peer', () => {
   it.for([
     [3, 1, true],
     [1, 3, false],
-  ] as const)('and this node are no connected quorum with the sizes %i and %i', ([phase1, phase2, canDecide]) => {
+  ] as const)('and this node are no connected quorum at phase 1 and 2 sizes %i, %i', ([phase1, phase2, canDecide]) => {
     const { peers, connect } = coreParts({ configuration: { ...voters(3), quorumSizes: { phase1, phase2 } } });
     connect(2);
     expect([peers.isQuorumConnected(1000), peers.canDecide(1000)]).toEqual([false, canDecide]);
   });
 
-  it('has a latency that rises slowly and falls at once, measured on the last 64 rounds', () => {
+  it('has a latency estimate that rises slowly and falls at once, measured on the last 64 heartbeat rounds', () => {
     const { peers, out, reply } = coreParts();
     for (const round of range(1, 65)) peers.nextRound(900 + round);
     reply(2, 1);
@@ -84,7 +84,7 @@ describe('a peer', () => {
     ]);
   });
 
-  it('appears in the status with its last contact, round trip, decided slot and disk state', () => {
+  it("appears in the node's status with its last contact, round trip, decided slot and disk state", () => {
     const node = new LoneCore();
     node.hear(2, heartbeat({ decidedUpTo: 4, health: { ...HEALTHY, isDiskFull: true } }));
     node.nowMs += 30;
@@ -95,8 +95,8 @@ describe('a peer', () => {
   });
 });
 
-describe('nodes outside the configuration', () => {
-  it('get heartbeats while they are heard and in another configuration', () => {
+describe("nodes outside the cluster's current membership", () => {
+  it('are sent heartbeats only while they are heard from and report a different membership', () => {
     const { peers, membership, hear } = coreParts();
     hear(3);
     hear(9, { configId: 2 });
@@ -111,7 +111,7 @@ describe('nodes outside the configuration', () => {
     expect(members(peers.addressees(1000))).toEqual([3]);
   });
 
-  it('are limited to the 16 that were heard last', () => {
+  it('are tracked only if they are among the 16 that were heard from last', () => {
     const { peers } = coreParts();
     for (const member of range(10, 29)) peers.meet(member, member);
     expect(range(1, 29).filter((member) => peers.get(member))).toEqual([2, 3, ...range(14, 29)]);
@@ -119,7 +119,7 @@ describe('nodes outside the configuration', () => {
 });
 
 describe("the status text that explains a node's lag", () => {
-  it('is given after ten rounds without progress', () => {
+  it('appears after ten heartbeat rounds without progress', () => {
     const node = new LoneCore({ decidedUpTo: 2 });
     const behindAfter = (ms: number, decidedUpTo = 5) => {
       node.run(ms, [2], { believedLeader: 2, leaderBallot: LOW, decidedUpTo });
@@ -137,7 +137,7 @@ describe("the status text that explains a node's lag", () => {
   it.for([
     [4, 'not in the cluster yet'],
     [5, 'no longer in the cluster'],
-  ] as const)('of non-member 4, when the next member slot is %i, is "%s"', ([nextMemberSlot, text]) => {
+  ] as const)('says of non-member 4, if the next unused member number is %i, "%s"', ([nextMemberSlot, text]) => {
     const node = new LoneCore({}, { self: 4, configuration: { ...voters(3), nextMemberSlot } });
     expect(node.status.behind).toContain(text);
   });

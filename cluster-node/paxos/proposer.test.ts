@@ -50,7 +50,7 @@ describe.for(['campaign', 'lead'] as const)('a node that has begun to %s', (begi
     expect(node.status).toMatchObject({ role, promised, believedLeader });
   });
 
-  it('returns to follower only after a snapshot that skips slots', () => {
+  it('becomes a follower again on installing a snapshot only if that skips slots', () => {
     const node = new LoneCore({ decidedUpTo: 4 })[begin]();
     node.give({ kind: 'snapshotInstalled', barrier: null, slot: 4, configuration: voters(3) });
     expect(node.status.role).not.toBe('follower');
@@ -58,7 +58,7 @@ describe.for(['campaign', 'lead'] as const)('a node that has begun to %s', (begi
     expect(node.status.role).toBe('follower');
   });
 
-  it('does not use its ballot in the next configuration', () => {
+  it('does not use its ballot after a membership change', () => {
     const node = new LoneCore({ promised: MID })[begin]();
     const { ballot } = node;
     node.catchUp(2, [entry(1, LOW, voters(3, 2))]);
@@ -66,7 +66,7 @@ describe.for(['campaign', 'lead'] as const)('a node that has begun to %s', (begi
     expect(node.status.role).toBe(begin === 'lead' ? 'candidate' : 'follower');
   });
 
-  it('does not count its own stall towards its timeout', () => {
+  it('does not count a stall of its own process towards its timeout', () => {
     const node = new LoneCore()[begin]();
     node.nowMs += 5000;
     node.run(400);
@@ -75,7 +75,7 @@ describe.for(['campaign', 'lead'] as const)('a node that has begun to %s', (begi
     expect(node.status.role).toBe('follower');
   });
 
-  it('announces that it has no leader, and waits a heartbeat after a defeat', () => {
+  it('stops announcing itself as leader once a higher ballot defeats it, and waits a heartbeat before it campaigns again', () => {
     const node = new LoneCore()[begin]();
     const reported = node.hear(2, nack(node.ballot, HIGH)).sent('heartbeat', 2);
     expect(reported).toMatchObject(begin === 'lead' ? [{ believedLeader: 0, leaderBallot: 0 }] : []);
@@ -84,7 +84,7 @@ describe.for(['campaign', 'lead'] as const)('a node that has begun to %s', (begi
   });
 });
 
-describe('a campaign', () => {
+describe('a campaign for leadership', () => {
   it('ends, and catch-up begins, when a member knows a later configuration', () => {
     const node = new LoneCore().campaign();
     expect(node.hear(2, nack(node.ballot, 0, 2)).sent('catchUpRequest')).toMatchObject([{ to: 2 }]);
@@ -96,7 +96,7 @@ describe('a campaign', () => {
     { recovered: {}, decidedUpTo: 1, waitMs: 100 },
     { recovered: { promised: LOW, faulty: [{ slot: 1, ballot: LOW }] }, decidedUpTo: 0, waitMs: 100 },
   ])(
-    'begins $waitMs ms later with $recovered and a peer at slot $decidedUpTo',
+    'begins $waitMs ms later if the node restarted with the state $recovered and a peer has decided slot $decidedUpTo',
     ({ recovered, decidedUpTo, waitMs }) => {
       const node = new LoneCore(recovered);
       node.hear(2, heartbeat({ decidedUpTo }));
@@ -115,7 +115,7 @@ describe('a campaign', () => {
 });
 
 describe('a change of members', () => {
-  it('is refused as busy during the recovery of earlier slots, a transfer, or another change', () => {
+  it('is refused as busy while a new leader decides earlier slots, during a leadership transfer, or during another change', () => {
     const [recovering, transferring, changing] = [
       new LoneCore({ accepted: [entry(1, LOW)] }).lead(),
       new LoneCore().lead(),

@@ -20,8 +20,8 @@ function setUp(electionTimeoutMs = 300) {
   return { ...parts, pulse, rounds };
 }
 
-describe('heartbeat rounds', () => {
-  it('begin up to a tenth early, and each stall is counted once', () => {
+describe("a node's rounds of heartbeats to its peers", () => {
+  it('begin up to a tenth of their interval early, and each stall of the process is counted once', () => {
     const { pulse } = setUp();
     expect([0, 44, 45].map((ms) => pulse.onTick(ms, 1))).toEqual([true, false, true]);
     expect([90, 100, 120].map((ms) => pulse.takeStallMs(ms))).toEqual([0, 5, 20]);
@@ -36,7 +36,7 @@ describe('heartbeat rounds', () => {
     expect([peers.roundMs, rounds(1)]).toEqual([50, 50]);
   });
 
-  it.for([{ answering: [2] }, { leader: 0 }, { lateMs: 76 }])('speed up again after a round with %j', (trouble) => {
+  it.for([{ answering: [2] }, { leader: 0 }, { lateMs: 76 }])('speed up again after the trouble %j', (trouble) => {
     const { rounds } = setUp();
     expect([rounds(60), rounds(1, trouble)]).toEqual([100, 50]);
   });
@@ -65,7 +65,7 @@ describe('heartbeat rounds', () => {
     expect(rounds(1)).toBe(ms);
   });
 
-  it('stay slow on starved hosts, unless a member is silent for longer than the timeout has grown', () => {
+  it('stay slow on CPU-starved hosts, unless a member is silent for longer than the election timeout has been extended by', () => {
     const { rounds, delays } = setUp();
     rounds(45, { lateMs: 200 });
     expect([rounds(60, { lateMs: 200 }), delays.timeoutMs]).toEqual([100, 800]);
@@ -104,13 +104,13 @@ describe('the election timeout', () => {
     { seen: [125, 150, 150], apartMs: 100, timeoutMs: 500 },
     { seen: [1500, 1500], apartMs: 2000, timeoutMs: 1500 },
     { seen: [1501, 1501], apartMs: 2000, timeoutMs: 500 },
-  ])('is $timeoutMs ms after the delays $seen, $apartMs ms apart', ({ seen, apartMs, timeoutMs }) => {
+  ])('is $timeoutMs ms after heartbeat delays of $seen ms, $apartMs ms apart', ({ seen, apartMs, timeoutMs }) => {
     const delays = new AdaptiveElectionTimeout(500);
     for (const [at, ms] of seen.entries()) delays.note(ms, 1000 + at * apartMs, 40);
     expect(delays.timeoutMs).toBe(timeoutMs);
   });
 
-  it('forgets each delay after 30 seconds', () => {
+  it('is no longer extended by a heartbeat delay 30 seconds after it', () => {
     const delays = new AdaptiveElectionTimeout(500);
     for (const [at, ms] of [300, 250, 200].entries()) delays.note(ms, 1000 * (at + 1), 40);
     for (const [nowMs, timeoutMs] of [

@@ -12,7 +12,7 @@ test.each([
   ['no read before that is decided: more may be, after it, than it proposes', PAXOS_RULES, [], [3]],
   ['no read before that even if reads do not wait for recovered slots', HASTY, [], [1]],
   ['too early without the rule', { ...HASTY, mayAnswerReads: () => true }, [0], []],
-])('a leader that took over a stop entry answers %s', (_, rules, atOnce, later) => {
+])('a new leader that finds an undecided membership change answers %s', (_, rules, atOnce, later) => {
   const configuration = firstConfiguration([exampleMember(1)]);
   const stop = encodeConfiguration({ ...configuration, configId: 2 });
   const accepted = [stop, Buffer.from('after')].map((value, at) => ({

@@ -17,8 +17,8 @@ const answer = (readSlot: number | null, request = requestId(1)) =>
   ({ kind: 'readIndexReply', request, readSlot }) as const;
 const LEADING = { believedLeader: 2, leaderBallot: LOW };
 
-describe('a read at the leader', () => {
-  it('waits for a round that began after it, which later reads share', () => {
+describe('a linearizable read at the leader', () => {
+  it('waits for a heartbeat round that began after it, which later reads share', () => {
     const node = new LoneCore({ decidedUpTo: 4 }).establish();
     node.reply(2);
     const effects = [1, 2, 3].map((sequence) => read(node, sequence));
@@ -60,7 +60,7 @@ describe('a read at the leader', () => {
     expect(node.accepted(2, 7).of('readReady')).toMatchObject([{ readSlot: 7 }]);
   });
 
-  it('includes slots that are decided but not yet applied, without a round if the leader is the only voter', () => {
+  it('includes slots that are decided but not yet applied, and needs no heartbeat round if the leader is the only voter', () => {
     const node = establishedLeader({ configuration: voters(1) });
     node.propose(1);
     node.sync();
@@ -76,7 +76,7 @@ describe('a read at the leader', () => {
   });
 });
 
-describe('a follower', () => {
+describe('a follower that takes part in linearizable reads', () => {
   it.for([
     [3, MID, true],
     [3, LOW, false],
@@ -90,7 +90,7 @@ describe('a follower', () => {
     },
   );
 
-  it('accepts a read index only once, and only for the same request and boot', () => {
+  it('accepts a read index only once, and only for the same request and the same run of its process', () => {
     const node = new LoneCore();
     read(node);
     for (const other of [answer(null), answer(3, requestId(2)), answer(3, { ...requestId(1), boot: 2 })])
@@ -100,7 +100,7 @@ describe('a follower', () => {
     expect(node.hear(2, answer(5)).all).toEqual([]);
   });
 
-  it('asks a connected leader once per election timeout, however long that takes', () => {
+  it('repeats a read index request to a connected leader once per election timeout, however long the answer takes', () => {
     const node = new LoneCore();
     node.run(10, [2], LEADING);
     read(node);
@@ -109,7 +109,7 @@ describe('a follower', () => {
     expect(node.run(50).sent('readIndexRequest')).toHaveLength(1);
   });
 
-  it('sends only as many reads as its window allows', () => {
+  it('sends only as many read index requests as its send window allows', () => {
     const node = new LoneCore({}, { maxBatchBytes: 64 });
     for (const sequence of range(1, 40)) read(node, sequence);
     expect(node.run(10, [2], LEADING).sent('readIndexRequest')).toHaveLength(32);

@@ -3,7 +3,7 @@ import { DistantCluster } from '../programs/simulator/under-test/distant-cluster
 
 const [LEADER, FOLLOWER] = [1, 2];
 
-it('a follower that polls for a read ignores an answer with the same number from before its restart', () => {
+it('a follower that asks its peers to confirm a linearizable read ignores an answer with the same request number from before its restart', () => {
   const cluster = new DistantCluster({ voters: 3 });
   const sequence = 1;
   cluster.read(FOLLOWER, sequence);

@@ -28,7 +28,7 @@ function intersect(...configurations: Configuration[]): boolean {
   );
 }
 
-describe.for(range(1, 5))('every configuration of %i voters and a learner', (count) => {
+describe.for(range(1, 5))('each membership change of %i voters and a learner', (count) => {
   const sizes = [
     null,
     ...range(1, count + 1).flatMap((phase1) => range(1, count + 1).map((phase2) => ({ phase1, phase2 }))),
@@ -38,7 +38,7 @@ describe.for(range(1, 5))('every configuration of %i voters and a learner', (cou
     .map((quorumSizes) => ({ ...voters(count + 1), members, quorumSizes }))
     .filter((one) => intersect(one));
 
-  it('takes exactly the quorum sizes under which old and new quorums intersect', () => {
+  it('is accepted with exactly the quorum sizes under which old and new quorums intersect', () => {
     for (const now of valid)
       for (const quorumSizes of sizes) {
         const configuration = { ...now, configId: 2, quorumSizes };
@@ -48,7 +48,7 @@ describe.for(range(1, 5))('every configuration of %i voters and a learner', (cou
       }
   });
 
-  it('changes only the named member, keeps the quorums intersecting, and frees no member slot', () => {
+  it('changes only the named member, keeps the quorums intersecting, and frees no member number for reuse', () => {
     const changes = [
       [{ kind: 'promote', memberSlot: count + 1 }, count + 1],
       [{ kind: 'remove', memberSlot: count + 1 }, count],

@@ -40,7 +40,7 @@ const withLearner = next(THREE, { kind: 'addLearner', member: NEW_MEMBER });
 const withFour = next(withLearner, { kind: 'promote', memberSlot: 4 });
 
 describe('a membership change', () => {
-  it('adds a learner with a member slot that was never used', () => {
+  it('adds a learner with a member number that was never used', () => {
     expect(withLearner).toMatchObject({ configId: 2, nextMemberSlot: 5, quorumSizes: null });
     expect(withLearner.members.at(-1)).toEqual({ ...exampleMember(4), role: 'learner' });
     const gone = next(withLearner, { kind: 'remove', memberSlot: 4 });
@@ -85,7 +85,7 @@ describe('a membership change is refused', () => {
     expect(refusal(THREE, { kind: 'addLearner', member: { ...NEW_MEMBER, ...part } })).toContain(text);
   });
 
-  it('when no member slot is left', () => {
+  it('when no unused member number is left', () => {
     const last = { ...THREE, nextMemberSlot: 1024 };
     expect(refusal(last, { kind: 'addLearner', member: NEW_MEMBER })).toContain('used once');
     const full = firstConfiguration(Array.from({ length: 63 }, (_none, at) => exampleMember(at + 1)));
@@ -131,7 +131,7 @@ describe('a membership change is refused', () => {
   });
 });
 
-it.each([{ isPresent: () => false }, { durableUpTo: () => 0 }])('reports that a learner is not ready', (around) => {
+it.each([{ isPresent: () => false }, { durableUpTo: () => 0 }])('an absent or lagging learner is unready', (around) => {
   const promotion = { kind: 'promote', memberSlot: 4 } as const;
   expect(planReconfiguration(withLearner, promotion, { ...FINE, ...around })).toMatchObject({
     refusal: 'learnerNotReady',

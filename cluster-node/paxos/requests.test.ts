@@ -24,7 +24,7 @@ function follower(options = {}) {
 describe.for([
   ['propose', 'forward', 'forwardRefused'],
   ['read', 'readIndexRequest', 'readIndexReply'],
-] as const)('a request to %s', ([kind, sent, refusal]) => {
+] as const)("a client's request to %s, on its way to the leader,", ([kind, sent, refusal]) => {
   it('is refused when too many wait, or after four election timeouts without a leader', () => {
     const node = new LoneCore({}, { maxUndecidedSlots: 2 });
     node.run(10);
@@ -36,7 +36,7 @@ describe.for([
     expect(node.run(100, [2], LEADING).sent(sent)).toEqual([]);
   });
 
-  it('is relayed at most twice, and never back to its sender', () => {
+  it('is relayed between nodes at most twice, and never back to its sender', () => {
     const relay = (node: LoneCore, from: number, hops: number) =>
       node.hear(from, { kind: sent, request: requestId(1, 3), value, hops }).all;
     expect(relay(follower(), 3, 1)).toMatchObject([{ to: 2, message: { kind: sent, hops: 2 } }]);
@@ -45,7 +45,7 @@ describe.for([
     );
   });
 
-  it('tries one relay after another', () => {
+  it('tries one peer after another as a relay', () => {
     const node = new LoneCore({}, { configuration: voters(5) });
     node.run(10, [3, 4, 5], LEADING);
     const effects = [node.give({ kind, request: requestId(1), value }), node.run(500, [3, 4, 5], LEADING)];
@@ -53,7 +53,7 @@ describe.for([
   });
 });
 
-describe('a write', () => {
+describe("a client's write on its way to the leader", () => {
   it('is never refused once it may have reached a leader', () => {
     for (const node of [follower(), establishedLeader()]) {
       node.propose(1);
@@ -90,7 +90,7 @@ describe('a write', () => {
     expect(node.run(100, [3], LEADING).sent('forward')).toMatchObject([{ to: 3 }]);
   });
 
-  it.for(['', 'x', 'prefix'])('is recognized by its bytes, not by its checksum alone (after %j)', (start) => {
+  it.for(['', 'x', 'prefix'])('is found in the log by its bytes, not its checksum alone (prefix %j)', (start) => {
     const node = follower();
     const [first, second] = [entry(1, LOW, `${start}buckeroo`), entry(2, LOW, `${start}plumless`)];
     expect(first.digest).toBe(second.digest);
@@ -130,7 +130,7 @@ describe('a write', () => {
   });
 
   it.for([{ maxUndecidedSlots: 3 }, { maxUndecidedBytes: 4 + BARRIER_BYTES }])(
-    'is refused by a leader that has reached %j',
+    'is refused by a leader that has reached the limit %j',
     (limit) => {
       const node = new LoneCore({ accepted: [entry(1, LOW)] }, limit).lead();
       const forward = (text: string) =>
@@ -146,7 +146,7 @@ describe('a write', () => {
     },
   );
 
-  it('cannot change the members', () => {
+  it("cannot change the cluster's membership", () => {
     const forward = {
       kind: 'forward',
       request: requestId(1, 2),

@@ -5,7 +5,7 @@ const reserve = (node: LoneCore, sequence: number) => node.give({ kind: 'reserve
 const fill = (node: LoneCore, sequence: number) =>
   node.give({ kind: 'fill', request: requestId(sequence), value: Buffer.from(`r${sequence}`) });
 
-it('a reservation gets its slot once all earlier slots are applied, and no proposal overtakes it', () => {
+it('a write that reserves a log slot at the leader is given it once all earlier slots are applied, and no later proposal overtakes it', () => {
   const node = establishedLeader();
   node.propose(1);
   const waiting = [
@@ -29,11 +29,11 @@ it('a reservation gets its slot once all earlier slots are applied, and no propo
   ]);
 });
 
-it('a follower refuses to reserve a slot', () => {
+it('a follower refuses to reserve a log slot for a write, which only a leader can do', () => {
   expect(reserve(new LoneCore(), 1).of('refuse')).toMatchObject([{ reason: 'noLeader' }]);
 });
 
-it('a deposed leader never forwards a reserved value to the next leader, whose state may differ', () => {
+it('a deposed leader never forwards the value built for a reserved log slot to the next leader, whose state may differ', () => {
   const node = establishedLeader();
   reserve(node, 1);
   expect(fill(node, 1).written).toEqual(['r1']);
@@ -45,7 +45,7 @@ it('a deposed leader never forwards a reserved value to the next leader, whose s
   expect([...deposed.sent('forward'), ...later.sent('forward')]).toEqual([]);
 });
 
-it('a leader drops the value for a reservation from its earlier leadership', () => {
+it('a re-elected leader drops the value for a log slot that was reserved during its earlier leadership', () => {
   const node = establishedLeader();
   reserve(node, 1);
   node.prepare(HIGH);

@@ -16,7 +16,7 @@ import {
 const LEADING = { believedLeader: 2, leaderBallot: LOW };
 
 describe('a leader', () => {
-  it('that an accept deposes forwards its requests, and proposes nothing more', () => {
+  it('that is deposed by an accept of a higher ballot forwards its pending requests, and proposes nothing more', () => {
     const node = establishedLeader();
     node.propose(1);
     node.sync();
@@ -34,7 +34,7 @@ describe('a leader', () => {
     expect(node.status.decidedUpTo).toBe(2);
   });
 
-  it('is not elected by promises that reveal the end of its configuration', () => {
+  it('is not elected by promises that reveal that its membership has been superseded', () => {
     const node = new LoneCore({ promised: MID }).campaign();
     const { events } = node.promise(2, { entries: [entry(1, LOW, voters(3, 2))], decidedUpTo: 1 });
     expect(events).toMatchObject([{ kind: 'configurationChanged' }]);
@@ -44,7 +44,7 @@ describe('a leader', () => {
     [0, false],
     [1, true],
   ] as const)(
-    'that is repeatedly deposed backs off only if recovered slots are undecided (%i slots: %s)',
+    'that is repeatedly deposed backs off only if slots of earlier leaders are undecided (%i slots: %s)',
     ([count, backsOff]) => {
       const node = new LoneCore({ accepted: entries(1, count, LOW) });
       const waits = range(1, 8).map(() => {
@@ -55,7 +55,7 @@ describe('a leader', () => {
     },
   );
 
-  it('needs every tick during a transfer, and keeps its target when its own disk fills up', () => {
+  it("skips no timer tick during a leadership transfer, and keeps the transfer's target when its own disk fills up", () => {
     const node = new LoneCore().lead();
     node.give({ kind: 'transfer', target: 3 });
     expect(node.core.restsUntilMs).toBe(-Infinity);
@@ -64,7 +64,7 @@ describe('a leader', () => {
   });
 });
 
-describe('a candidate', () => {
+describe('a candidate for leadership', () => {
   it('announces its ballot at once, and gives up when it hears a later leader', () => {
     const node = new LoneCore({ promised: LOW });
     node.run(10, [2], LEADING);
@@ -97,7 +97,7 @@ describe('a candidate', () => {
     expect(node.run(990, [3]).events).toEqual([]);
   });
 
-  it('does not wait for the decided slots of an incomplete promise', () => {
+  it('does not wait to catch up on decided slots that only a partly received promise reports', () => {
     const node = new LoneCore().campaign();
     for (const member of [2, 9]) node.promise(member, { last: false, decidedUpTo: 9 });
     node.promise(3);
@@ -117,7 +117,7 @@ describe('a follower', () => {
     expect(lose(node).sent('heartbeat', 3).at(-1)).toMatchObject({ believedLeader: 0 });
   });
 
-  it('keeps its leader through a late message of an earlier one, and through its own stall', () => {
+  it('keeps following its leader despite a late message from an earlier leader, and despite a stall of its own process', () => {
     const node = new LoneCore();
     node.run(10, [3], { believedLeader: 3, leaderBallot: MID });
     node.hear(2, heartbeat(LEADING));

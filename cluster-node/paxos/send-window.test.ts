@@ -13,7 +13,7 @@ function attempt(window: SendWindow, { fromMs, tookMs }: { fromMs: number; tookM
   return bytes;
 }
 
-describe('a send window', () => {
+describe('the window that limits the unanswered bytes sent to a peer', () => {
   it('doubles up to its limit while answers are on time, and halves once for each group of late answers', () => {
     const window = new SendWindow(LIMITS);
     const sizes = [0, 1, 2, 3, 4, 5].map((at) => attempt(window, { fromMs: at * 1000, tookMs: 100 }) / 1024);

@@ -19,7 +19,7 @@ function slept(rules?: PaxosRules): { cluster: DiskCluster; sleeper: number; lea
 
 const { configuration } = new DiskCluster([1, 2, 3]).status(1);
 
-describe('a node behind the start of every log', () => {
+describe("a node that lags so far that no peer's log has the entries it needs", () => {
   it('fetches the snapshot once, and then catches up from the log', () => {
     const { cluster, sleeper, leader } = slept();
     cluster.cut.clear();
@@ -78,7 +78,7 @@ describe('a node behind the start of every log', () => {
     expect(cluster.status(leader)).toMatchObject({ decidedUpTo: 30, appliedUpTo: 30, role: 'leader' });
   });
 
-  it('stops instead of executing slots twice if it takes an older snapshot', () => {
+  it('throws instead of executing slots twice if a broken rule lets it install an older snapshot', () => {
     const deliveredAfter = (rules: PaxosRules) => {
       const { cluster, other } = slept(rules);
       cluster.run(TICK_MS);
@@ -136,7 +136,7 @@ describe('a node that starts', () => {
     maxBatchBytes: 1024,
   };
 
-  it('writes a decided record for the slot of its snapshot', () => {
+  it('records in its log that all slots up to that of its snapshot are decided', () => {
     const core = new PaxosCore(options, { promised: 2051, decidedUpTo: 5, accepted: [], faulty: [] });
     const records = [0, 60, 120].map((nowMs) =>
       core.step({ kind: 'tick' }, nowMs).flatMap((effect) => (effect.kind === 'persist' ? [effect.record] : [])),

@@ -93,7 +93,7 @@ describe('a removed member', () => {
     expect(cluster.delivered(goes)).toEqual(['of two']);
   });
 
-  it('that decides its own removal leaves leadership to the other members', () => {
+  it('that decides the log entry of its own removal leaves leadership to the other members', () => {
     const { cluster, leader, others } = led();
     const [stays, goes] = others as [number, number];
     // Accepted everywhere and decided nowhere; then the member being removed takes over.

@@ -16,8 +16,8 @@ function led(): { cluster: DiskCluster; leader: number; others: [number, number]
 const refused = (cluster: DiskCluster, member: number) =>
   cluster.effectsOf(member, 'refuse').map(({ request, reason }) => [request.sequence, reason]);
 
-describe('the limit on undecided bytes', () => {
-  it('applies at the origin, and decided or abandoned values make room', () => {
+describe('the limit on the total size of proposed but undecided values', () => {
+  it('applies at the node that a client writes to, and decided or abandoned values make room', () => {
     const { cluster, leader } = led();
     cluster.isolate(leader);
     for (const sequence of [1, 2, 3]) cluster.propose(leader, `${sequence}${TEN}`, sequence);
@@ -33,7 +33,7 @@ describe('the limit on undecided bytes', () => {
     expect(refused(cluster, leader)).toEqual([[3, 'busy']]);
   });
 
-  it('applies at the leader to all origins together, also across a change of leader', () => {
+  it('applies at the leader to the writes of all nodes together, also across a change of leader', () => {
     const { cluster, leader, others } = led();
     const [first, second] = others;
     for (const other of others) cluster.cut.add(`${leader}-${other}`);
@@ -58,13 +58,13 @@ describe('the limit on undecided bytes', () => {
   });
 });
 
-describe('a log', () => {
+describe("a node's Paxos log", () => {
   const entry = (slot: number, ballot: number, bytes: number): PaxosEntry => {
     const value = new Uint8Array(bytes);
     return { slot, ballot, value, digest: crc32Of(value) };
   };
 
-  it('tracks its undecided bytes when entries are replaced, decided or skipped', () => {
+  it('tracks the total size of its undecided entries when entries are replaced, decided or skipped', () => {
     const recovered = { promised: 5, decidedUpTo: 2, accepted: [entry(3, 5, 100)], faulty: [] };
     const log = new ReplicaLog(recovered);
     expect(log.undecidedBytes).toBe(100);

@@ -13,7 +13,7 @@ function stalled(limits: Partial<PaxosCoreOptions>) {
 }
 
 test.for([{ maxUndecidedSlots: 8 }, { maxUndecidedBytes: 16 }])(
-  'at the limit %j, the origin and the leader have a bounded reserve for urgent values',
+  'at the limit %j, a forwarding node and the leader still accept a bounded number of urgent proposals',
   (limits) => {
     const { cluster, leader, first, second } = stalled(limits);
     for (let sequence = 1; sequence <= 9; sequence++) cluster.propose(first, `a${sequence}`, sequence);
@@ -28,13 +28,13 @@ test.for([{ maxUndecidedSlots: 8 }, { maxUndecidedBytes: 16 }])(
   },
 );
 
-test('an urgent value passes the requests that wait for the send window', () => {
+test('an urgent proposal overtakes the writes that wait for room in the send window to the leader', () => {
   const { cluster, first } = stalled({ maxBatchBytes: 4096 });
   for (const [at, text] of ['a'.repeat(4096), 'b', '!'].entries()) cluster.propose(first, text, at + 1);
   expect(cluster.messagesOf(first, 'forward').map(({ request }) => request.sequence)).toEqual([1, 3]);
 });
 
-test('a few small values pass much larger ones that wait for the send window', () => {
+test('a few small proposals overtake much larger ones that wait for room in the send window to the leader', () => {
   const { cluster, first } = stalled({ maxBatchBytes: 4096 });
   for (const [at, text] of ['a'.repeat(10_000), 'b'.repeat(10_000), 'c', 'd', 'e'].entries())
     cluster.propose(first, text, at + 1);

@@ -8,7 +8,7 @@ it.for([
   { vote: "the leader's vote", from: LEADER, isLater: false, decides: true },
   { vote: 'a vote under a later ballot', from: LEADER, isLater: true, decides: false },
   { vote: 'the vote of a node that is no voter', from: NO_VOTER, isLater: false, decides: false },
-])('an invited follower with its own vote and $vote decides the slot: $decides', ({ from, isLater, decides }) => {
+])('a follower that counts votes decides a slot on its own vote and $vote: $decides', ({ from, isLater, decides }) => {
   const cluster = new DistantCluster({ voters: 3, watched: [INVITEE] });
   cluster.hanging.add(LEADER);
   const text = cluster.write(LEADER);

@@ -27,7 +27,7 @@ const after = ({ entries }: LogPage) => ({ kind: 'entry' as const, position: ent
 const before = ({ entries }: LogPage) => ({ kind: 'entry' as const, position: entries[0]?.position ?? '' });
 const range = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, index) => from + index);
 
-it('paging through a log backwards and forwards returns each line once', async () => {
+it("paging through a node's log file backwards and forwards returns each line once", async () => {
   writeFileSync(path, records(1, 5000));
   const last = await page({ lines: 300 });
   expect(numbers(last)).toEqual(range(4701, 5000));
@@ -37,7 +37,7 @@ it('paging through a log backwards and forwards returns each line once', async (
   expect(numbers(await page({ from: after(earlier), take: 'after', lines: 5 }))).toEqual(range(4701, 4705));
 });
 
-it('following a log returns the new lines, and counts those that it skips in a flood', async () => {
+it("following a node's log file returns the new lines, and counts those that it skips in a flood", async () => {
   writeFileSync(path, records(1, 10));
   const seen = await page({});
   expect(await page({ from: after(seen), take: 'newest' })).toEqual({ entries: [], skippedLines: 0 });
@@ -50,7 +50,7 @@ it('following a log returns the new lines, and counts those that it skips in a f
   expect(flood.skippedLines).toBe(9938);
 });
 
-it('paging continues at its position after a log rotation, and back into the older files', async () => {
+it('paging through a log file continues at its position after a rotation, and back into the older files', async () => {
   writeFileSync(path, records(1, 20));
   const seen = await page({ lines: 5 });
   appendFileSync(path, records(21, 22));
@@ -62,7 +62,7 @@ it('paging continues at its position after a log rotation, and back into the old
   expect(numbers(await page({ from: before(seen), lines: 3 }))).toEqual([13, 14, 15]);
 });
 
-it('paging from a given time finds the line in any of the rotated files', async () => {
+it('paging through a log file from a given time finds the line in any of the rotated files', async () => {
   writeFileSync(`${path}.1`, records(1, 9000));
   writeFileSync(path, `a stack without a time\n${records(9001, 30_000)}`);
   const previous: Record<number, RegExp> = { 1: /^nothing$/, 9001: /^a stack/ };
@@ -77,7 +77,7 @@ it('paging from a given time finds the line in any of the rotated files', async 
   expect((await page({ from: later, take: 'after' })).entries).toEqual([]);
 });
 
-it('a missing log, an empty log and an unterminated line give an empty page', async () => {
+it('paging through a log file gives an empty page if the file is missing, is empty, or has only an unterminated line', async () => {
   for (const take of ['before', 'after', 'newest'] as const) {
     expect(await page({ take })).toEqual({ entries: [], skippedLines: 0 });
     writeFileSync(path, '');

@@ -11,7 +11,7 @@ function ended(way: NodeRunEnd['way'], lines: Record<number, string>, bootSecond
   return withExitReasons({ way, text: '', agoMs: 60_000 }, errorExitsInLog(entries), times);
 }
 
-test('a run without a recorded end counts as failed if its log says so, with the first specific reason', () => {
+test('a node process that left no record of its end is reported as failed if its log says so, with the first specific reason', () => {
   expect(ended('killed', { 110: fatal(1), 111: fatal(11), 112: fatal(3) })).toEqual({
     way: 'failed',
     text: 'exited with an error (disk read only)',
@@ -20,7 +20,7 @@ test('a run without a recorded end counts as failed if its log says so, with the
   });
 });
 
-test('exits of other runs, signals and torn log lines do not change how a run ended', () => {
+test('the reported end of a node process is not affected by log lines about other runs or signals, or by torn lines', () => {
   const signal = "synod-n.service: Failed with result 'signal'.";
   expect(ended('killed', { 90: fatal(6), 101: signal, 102: '{"exitCode":', 170: fatal(6) }).way).toBe('killed');
 });
@@ -29,11 +29,11 @@ test.for([
   ['synod-n.service: Watchdog timeout (limit 30s)!', { way: 'failed', exitReason: 'watchdog' }],
   ['synod-n.service: Main process exited, code=exited, status=203/EXEC', { way: 'failed', exitReason: 'notStarted' }],
   ["synod-n.service: Failed with result 'oom-kill'.", { way: 'outOfMemory' }],
-] as const)("an exit that the node cannot log is taken from systemd's line: %s", ([line, end]) => {
+] as const)("an exit reason that the node cannot log is taken from systemd's log line: %s", ([line, end]) => {
   expect(ended('killed', { 130: line })).toMatchObject(end);
 });
 
-test('a failed restart counts as a failure, and a start that fails long after a stop is reported separately', () => {
+test('a node whose restart fails is reported as failed, but a start that fails long after a stop is reported separately from the stop', () => {
   expect(ended('stopped', { 101: fatal(13) })).toMatchObject({ way: 'failed', exitReason: 'keyUnreadable' });
   expect(ended('stopped', { 140: fatal(13) })).toMatchObject({
     way: 'stopped',
@@ -41,7 +41,7 @@ test('a failed restart counts as a failure, and a start that fails long after a 
   });
 });
 
-test('a start that times out is dated at its beginning, and a stop that times out at its end', () => {
+test("a node's start that systemd times out is dated at its beginning, and a stop that times out at its end", () => {
   const [starting, timeout] = ['Starting synod-n.service...', "synod-n.service: Failed with result 'timeout'."];
   expect(ended('stopped', { 101: starting, 159: timeout })).toMatchObject({ way: 'failed', exitReason: 'timeout' });
   expect(ended('stopped', { 120: starting, 159: timeout }).failedStart?.agoMs).toBe(40_000);
@@ -52,7 +52,7 @@ test('a start that times out is dated at its beginning, and a stop that times ou
   });
 });
 
-test('a start that fails after a kill is not why the run ended', () => {
+test('a killed node is still reported as killed when its next start fails, and the failed start is reported separately', () => {
   const result = (word: string) => `synod-n.service: Failed with result '${word}'.`;
   expect(ended('killed', { 101: result('signal'), 159: result('timeout') })).toMatchObject({
     way: 'killed',
@@ -60,12 +60,12 @@ test('a start that fails after a kill is not why the run ended', () => {
   });
 });
 
-test('a reboot after a failure is not reported as the reason why the run ended', () => {
+test("a host reboot after a node has failed is not reported as the reason why the node's process ended", () => {
   expect(ended('hostRestarted', { 105: fatal(11) }, 150).way).toBe('failed');
   expect(ended('hostRestarted', { 155: fatal(11) }, 150).way).toBe('hostRestarted');
 });
 
-test("the system error is taken from the node's own log line, and only for that exit", () => {
+test("the errno and path of a node's failure are taken from its own log line, and only for the exit that the line belongs to", () => {
   const systemError = { code: 'EACCES', path: '/data' };
   const own = JSON.stringify({ exitCode: 15, systemError });
   expect(ended('killed', { 101: own })).toMatchObject({ exitReason: 'accessDenied', systemError });
@@ -103,7 +103,7 @@ const crashByV8 = [
 const endedWith = (way: NodeRunEnd['way'], lines: readonly string[]) => ended(way, inOrder(lines));
 
 test.for(['killed', 'stopped'] as const)(
-  'a crash after a run that was %s has the signal and the fatal lines',
+  'a node that crashes after it was last %s is reported with the signal and the fatal log lines',
   (way) => {
     expect(endedWith(way, crashByV8)).toEqual({
       way: 'failed',
@@ -115,19 +115,19 @@ test.for(['killed', 'stopped'] as const)(
   },
 );
 
-test('a start that systemd cannot set up has its status and its reason', () => {
+test("a node whose process systemd cannot set up is reported with systemd's exit status and reason", () => {
   const reason = 'Failed to set up mount namespacing: /srv/gone: No such file or directory';
   const lines = ['Starting synod-n.service...', ofUnit(reason), mainExit('code=exited, status=226/NAMESPACE')];
   expect(endedWith('stopped', lines).lastError).toBe(`exit status 226/NAMESPACE: ${reason}`);
 });
 
-test("the watchdog's SIGABRT is no crash", () => {
+test("a node that systemd's watchdog ends with SIGABRT is reported as a watchdog timeout, not as a crash", () => {
   const lines = [ofUnit('Watchdog timeout (limit 30s)!'), mainExit('code=killed, status=6/ABRT')];
   const last = lastExitInLog(lines.map((line) => ({ position: '', atUnixMs: 1, level: 0, line })));
   expect(last).toMatchObject({ exitReason: 'watchdog', lastError: 'Watchdog timeout (limit 30s)!' });
 });
 
-test('an abort with a full heap stays a lack of memory, and gets its fatal line', () => {
+test('a node that aborts with a full heap is reported as out of memory, not as a crash, with its fatal log line', () => {
   const lines = ['<--- Last few GCs --->', '[1:0x2] 9 ms: Mark-Compact', 'FATAL ERROR: Reached heap limit'];
   expect(endedWith('outOfMemory', [...lines, mainExit('code=killed, status=6/ABRT')])).toEqual({
     way: 'outOfMemory',
@@ -137,7 +137,7 @@ test('an abort with a full heap stays a lack of memory, and gets its fatal line'
   });
 });
 
-test("the supervisor's line says how a process ended that could log nothing", () => {
+test("the exit reason of a node process that could log nothing is taken from its supervisor's log line", () => {
   const exit = { exitReason: 'fatalSignal', lastError: 'SIGSEGV' };
   expect(ended('stopped', { 101: JSON.stringify({ name: 'supervisor', exit }) })).toMatchObject(exit);
 });

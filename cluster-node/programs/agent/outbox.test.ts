@@ -6,7 +6,7 @@ import { AgentOutbox } from './outbox.ts';
 const reply = (result: unknown) => ({ kind: 'reply', id: 1, ok: true, result }) as const;
 const events = { kind: 'nodeEvents', nodeId: 'n-aaaaaaaa', boot: 1, events: [] } as const;
 
-it('the outbox drops and counts optional messages while the channel is congested, until it drains', async () => {
+it("the host agent's output queue drops and counts metrics and events while its channel is congested, until that drains", async () => {
   const channel = new PassThrough();
   const outbox = new AgentOutbox(channel);
   outbox.send(reply('x'.repeat(600_000)));
@@ -22,7 +22,7 @@ it('the outbox drops and counts optional messages while the channel is congested
   expect(outbox.takeDropped()).toBe(0);
 });
 
-it('the outbox replaces a reply above the size limit with an error', () => {
+it("the host agent's output queue replaces a reply above the size limit with an error", () => {
   const channel = new PassThrough();
   new AgentOutbox(channel).send(reply('x'.repeat(1 << 20)));
   expect(JSON.parse(String(channel.read()))).toMatchObject({ id: 1, ok: false, error: { kind: 'failed' } });

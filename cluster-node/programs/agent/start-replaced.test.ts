@@ -8,7 +8,7 @@ import type { Replacement } from '../../shared/contract/clients/standby.ts';
 import { nodeLayout } from '../../shared/contract/host/host-layout.ts';
 import { startAsReplaced } from './start-replaced.ts';
 
-test('the replacement file of an unfinished start does not freeze the cluster again after its thaw', async () => {
+test('a normal node start removes the marker files of an unfinished start that would close the cluster to clients as replaced by its standby', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'synod-replaced-'));
   const findsNote = async (replacement: Replacement | undefined, reason: string | null) => {
     let isFound = false;

@@ -22,7 +22,7 @@ it('an idle or missing process is not seen to use the CPU', async () => {
   expect(await isUsingCpu(2 ** 22 + 1, 1)).toBe(false);
 });
 
-it('a timeout is extended for a running process but not for a missing one, and that is reported once', () => {
+it('the host agent extends a timeout while the awaited process is busy, but not if it is missing, and reports the extension once', () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const ended: string[] = [];

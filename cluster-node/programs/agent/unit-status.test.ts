@@ -30,12 +30,12 @@ it('an active systemd unit is shown as running, with its pid and restarts', () =
   expect(state({ NRestarts: 2 })).toEqual(running);
 });
 
-it('a starting unit is shown with the progress that the node reports', () => {
+it('a starting systemd unit is shown with the progress that the node reports', () => {
   const starting = { ActiveState: 'activating', SubState: 'start', StatusText: 'it executes its log: slot 1 = 1 of 9' };
   expect(state(starting)).toMatchObject({ state: 'running', reason: 'it executes its log: slot 1 = 1 of 9' });
 });
 
-it('a failed unit is shown with the reason for its exit', () => {
+it('a failed systemd unit is shown with the reason for its exit', () => {
   const down = { ActiveState: 'failed', SubState: 'failed', MainPID: 0 };
   const why = (change: Record<string, string | number>) => state({ ...down, ...change });
   const exit = (status: number) => why({ Result: 'exit-code', ExecMainCode: 1, ExecMainStatus: status }).reason;
@@ -53,7 +53,7 @@ it('a failed unit is shown with the reason for its exit', () => {
   expect(why({ Result: 'something-new' }).reason).toMatch(/something-new/);
 });
 
-it('a unit that waits for its automatic restart is shown as restarting', () => {
+it('a systemd unit that waits for its automatic restart is shown as restarting', () => {
   for (const SubState of ['auto-restart', 'auto-restart-queued'])
     expect(
       state({
@@ -90,11 +90,11 @@ it.each([
   [{ Result: 'watchdog', ExecMainCode: 2, ExecMainStatus: 6 }, 'watchdog'],
   [{ Result: 'oom-kill' }, 'outOfMemory'],
   [{ Result: 'something-new' }, 'unknown'],
-])('a failed unit with %j has the exit reason %s', (change, exitReason) => {
+])('a failed systemd unit with %j has the exit reason %s', (change, exitReason) => {
   expect(state({ ActiveState: 'failed', SubState: 'failed', MainPID: 0, ...change }).exitReason).toBe(exitReason);
 });
 
-it('calls an exit by a fatal signal a crash, and passes the signal on', () => {
+it('a systemd unit that ended by a fatal signal is shown as crashed, with the signal', () => {
   const crashed = state({ ActiveState: 'failed', SubState: 'failed', Result: 'signal', ExecMainStatus: 11 });
   expect(crashed).toMatchObject({ reason: 'the node crashed with SIGSEGV', lastError: 'SIGSEGV' });
 });

@@ -46,7 +46,7 @@ const quarantine: Quarantine = {
   isOver: false,
 };
 
-test('inspect lists the snapshots of an intact directory, newest first, and no auxiliary files', async () => {
+test('the inspect command lists the snapshots of an intact data directory, newest first, and none of the optional files', async () => {
   const report = await inspect();
   expect(report).toMatchObject({ verdict: 'sound', knownDisks: null, quarantine: null, incoming: [] });
   expect(report.snapshots).toEqual(
@@ -68,14 +68,14 @@ test.each([
     /./,
   ],
   ['another cluster', () => snapshot(2048, 'c-other001'), /holds slot 2048 of the cluster c-other001/],
-])('inspect reports a snapshot with %s as damaged', async (_, harm, what) => {
+])('the inspect command reports a snapshot with %s as damaged', async (_, harm, what) => {
   await harm();
   const report = await inspect();
   expect(report).toMatchObject({ verdict: 'faulty', reason: expect.stringContaining(`${fileOf(2048)} is damaged`) });
   expect(report.snapshots.map(({ damage }) => damage)).toEqual([expect.stringMatching(what), null]);
 });
 
-test('inspect lists a partly fetched snapshot, and still calls the directory sound', async () => {
+test('the inspect command lists a partly fetched snapshot, and still reports the data directory as sound', async () => {
   const store = await openSnapshotStore({ dataDir, clusterId });
   const incoming = await store.receive({ slot: 4096, sha256: 'a'.repeat(64), fileBytes: 100 });
   await incoming.append(0, [new Uint8Array(60)]);
@@ -83,7 +83,7 @@ test('inspect lists a partly fetched snapshot, and still calls the directory sou
   expect(await inspect()).toMatchObject({ verdict: 'sound', incoming: [{ sizeBytes: 60 }] });
 });
 
-test('inspect shows the file of known peer disks, and reports it if it is damaged', async () => {
+test("the inspect command shows the file in which a node remembers the identity of its peers' disks, and reports damage to it", async () => {
   const disk = { incarnation: '0123456789abcdef', syncedUpTo: 7 };
   writeFileSync(join(dataDir, 'peers.json'), encodePeerDisks({ 2: disk }));
   expect(await inspect()).toMatchObject({
@@ -99,7 +99,7 @@ test('inspect shows the file of known peer disks, and reports it if it is damage
   expect(knownDisks).toEqual({ contents: null, damage: expect.stringContaining('fails verification') });
 });
 
-test('inspect reports a quarantine that is in force, over, or has a damaged file', async () => {
+test("the inspect command reports whether a node is quarantined for data that differs from the majority's, was so, or has a damaged quarantine file", async () => {
   const path = join(dataDir, 'quarantine.json');
   writeFileSync(path, encodeQuarantine(quarantine));
   expect(await inspect()).toMatchObject({
@@ -113,7 +113,7 @@ test('inspect reports a quarantine that is in force, over, or has a damaged file
   expect(await inspect()).toMatchObject({ verdict: 'faulty', quarantine: { contents: null } });
 });
 
-test('inspect reports that a node would refuse a directory in the place of a file', async () => {
+test('the inspect command reports that a node would refuse to start with a directory in the place of a data file', async () => {
   rmSync(join(dataDir, 'synced'));
   mkdirSync(join(dataDir, 'synced'));
   expect(await inspect()).toMatchObject({
@@ -122,7 +122,7 @@ test('inspect reports that a node would refuse a directory in the place of a fil
   });
 });
 
-test('inspect reports an implausibly large file without reading it', async () => {
+test('the inspect command reports an implausibly large file in the data directory without reading it', async () => {
   writeFileSync(join(dataDir, 'quarantine.json'), '');
   truncateSync(join(dataDir, 'quarantine.json'), 5e9);
   expect(await inspect()).toMatchObject({
@@ -131,12 +131,12 @@ test('inspect reports an implausibly large file without reading it', async () =>
   });
 });
 
-test('inspect refuses a --data path that is not a directory', async () => {
+test('the inspect command refuses a --data path that is not a directory', async () => {
   for (const path of [join(folder, 'nowhere'), join(dataDir, 'superblock')])
     await expect(runInspectCommand(['--data', path])).rejects.toThrow(`--data ${path}: no such directory`);
 });
 
-test('the file type check skips files that vanish meanwhile, but refuses a broken link', () => {
+test('the check of file types in a data directory skips files that vanish meanwhile, but refuses a broken symbolic link', () => {
   writeFileSync(join(dataDir, 'peers.json.tmp'), '');
   const seen: string[] = [];
   const vanish = (path: string, expected: 'file' | 'folder') => {
@@ -150,7 +150,7 @@ test('the file type check skips files that vanish meanwhile, but refuses a broke
   expect(() => checkFileTypes(dataDir)).toThrow(/disk-failed cannot be accessed and may be a broken link/);
 });
 
-test('inspect advises replacing a node that lacks its log, but not if the superblock is missing too', async () => {
+test("the inspect command advises replacing a node whose Paxos log is missing, but not if the data directory's superblock is missing too", async () => {
   rmSync(join(dataDir, 'log'), { recursive: true });
   const words = async () => formatDataFolderReport(await inspect(), null);
   expect(await words()).toMatch(/superblock {4}4 of 4 copies intact[^]*verdict {7}refuses[^]*replace the node/);
@@ -160,7 +160,7 @@ test('inspect advises replacing a node that lacks its log, but not if the superb
   expect(nobodys).not.toContain('replace the node');
 });
 
-test('inspect says that no member has connected yet if the file of known disks is empty', async () => {
+test("the inspect command says that no member has connected yet if the node's list of its peers' disks is empty", async () => {
   writeFileSync(join(dataDir, 'peers.json'), encodePeerDisks({}));
   expect(formatDataFolderReport(await inspect(), null)).toContain('known disks   no other member has connected yet');
 });

@@ -108,7 +108,7 @@ async function kindOf(result: Promise<MaintenanceLockResult>) {
   return (await result).kind;
 }
 
-test('of five nodes that ask at once over lossy links, at most one gets the lock, and no loser holds it', async () => {
+test('of five nodes that ask for the maintenance lock at once over lossy links, at most one gets it, and no loser is left holding it', async () => {
   let wins = 0;
   for (let seed = 1; seed <= 40; seed += 1) {
     const site = new Site(5, seed);
@@ -124,7 +124,7 @@ test('of five nodes that ask at once over lossy links, at most one gets the lock
   expect(wins).toBeGreaterThan(5);
 });
 
-test('the maintenance lock survives a restart of all nodes, is never shortened, and expires on time', async () => {
+test('the lock that lets one node at a time go into maintenance survives a restart of all nodes, is never shortened, and expires on time', async () => {
   const site = new Site(3);
   expect(await site.take(2, { ...REQUEST, forMs: 70_000 })).toBe('done');
   expect(await site.take(2, { ...REQUEST, forMs: 10_000 })).toBe('done');
@@ -149,7 +149,7 @@ test.each([
   expect(await result).toMatchObject({ reason: `orders would lose its quorum without node-3: ${obstacle}.` });
 });
 
-test.each(['down', 'behind', 'fullDisks'] as const)('a node in the state "%s" counts for no quorum', async (state) => {
+test.each(['down', 'behind', 'fullDisks'] as const)('maintenance counts on no node that is "%s"', async (state) => {
   const [three, five] = [new Site(3), new Site(5)];
   for (const site of [three, five]) site[state].add(3);
   expect(await three.take(2)).toBe('wouldLoseQuorum');
@@ -171,14 +171,14 @@ test('the leader gets the maintenance lock only once another node leads', async 
   expect([await site.take(1), site.leader]).toEqual(['done', 2]);
 });
 
-test('a repeated request for the lock is checked again, and its refusal does not release the lock', async () => {
+test('a repeated request for the maintenance lock is checked again, and its refusal does not release the lock', async () => {
   const site = new Site(3);
   await site.take(2);
   site.behind.add(3);
   expect([await site.take(2), site.holders]).toEqual(['wouldLoseQuorum', [2, 2, 2]]);
 });
 
-test('a failed request does not release the lock that another node has confirmed meanwhile', async () => {
+test('a failed request for the maintenance lock does not release the lock that another node has confirmed meanwhile', async () => {
   const site = new Site(3);
   site.unanswered.add(2);
   const failing = site.turn(2).take(REQUEST);
@@ -207,7 +207,7 @@ test('two hosts that each ask through all nodes never both get the maintenance l
   expect(wins).toBeGreaterThan(40);
 });
 
-test('a node that missed the extension and the release of the lock does not bring it back', async () => {
+test('a node that missed the extension and the release of the maintenance lock does not bring the lock back', async () => {
   const site = new Site(5);
   await site.take(2);
   site.down.add(5);
@@ -217,7 +217,7 @@ test('a node that missed the extension and the release of the lock does not brin
   expect(site.holders).toEqual([0, 0, 0, 0, 0]);
 });
 
-test('another node takes and releases the lock for a dead host, which learns of it on its return', async () => {
+test('another node takes and releases the maintenance lock on behalf of a dead host, which learns of it on its return', async () => {
   const site = new Site(3);
   site.down.add(3);
   expect(await kindOf(site.turn(3, 1).take(REQUEST))).toBe('done');
@@ -239,7 +239,7 @@ test('a host in two clusters keeps neither maintenance lock if one cluster refus
   expect(free.holders).toEqual([0, 0, 0]);
 });
 
-test('a command that gives up keeps the lock that another command for the same host relies on', async () => {
+test('a maintenance command that gives up does not release the lock that another command for the same host relies on', async () => {
   const site = new Site(3);
   const second = Promise.withResolvers<MaintenanceLockResult>();
   const givingUp = acquireMaintenanceLocks(
@@ -252,7 +252,7 @@ test('a command that gives up keeps the lock that another command for the same h
   expect([await kindOf(givingUp), await site.take(3)]).toEqual(['held', 'held']);
 });
 
-test('without a quorum, a release of the lock names the nodes that are missing', async () => {
+test('without a quorum, an attempt to release the maintenance lock names the nodes that are missing', async () => {
   const site = new Site(3);
   await site.take(2);
   site.down.add(1).add(3);
@@ -269,7 +269,7 @@ async function soon(result: Promise<MaintenanceLockResult>) {
   return Promise.race([result, vi.advanceTimersByTimeAsync(1000).then(() => null)]);
 }
 
-test('the lock for a stop excludes other stops and maintenance until it expires, and is no maintenance', async () => {
+test('the lock taken to stop a node blocks other stops and maintenance until it expires, but does not put the node into maintenance', async () => {
   const site = new Site(5);
   expect(await soon(site.turn(1, 2).take(STOP))).toMatchObject({ kind: 'done', isChanged: true });
   await vi.advanceTimersByTimeAsync(2000);
@@ -281,7 +281,7 @@ test('the lock for a stop excludes other stops and maintenance until it expires,
   expect(await site.take(3, STOP)).toBe('done');
 });
 
-test('the lock for a stop needs a quorum of the other nodes, including nodes with an injected fault', async () => {
+test('the lock taken to stop a node needs a quorum of the other nodes, including nodes with an injected fault', async () => {
   const site = new Site(3);
   site.faulted.add(3);
   expect(await site.take(2)).toBe('wouldLoseQuorum');
@@ -292,7 +292,7 @@ test('the lock for a stop needs a quorum of the other nodes, including nodes wit
   expect(await soon(site.turn(2).take(STOP))).toMatchObject({ kind: 'wouldLoseQuorum', isIdle: true });
 });
 
-test('the next stop gets the lock at once, even if one member is silent and one missed the release', async () => {
+test('the lock taken to stop a node passes to the next node at once, even if one member is silent and one missed the release', async () => {
   const site = new Site(5);
   site.down.add(5);
   const first = await soon(site.turn(2, 1).take(STOP));
@@ -304,7 +304,7 @@ test('the next stop gets the lock at once, even if one member is silent and one 
   expect(await soon(site.turn(3, 1).take(STOP))).toMatchObject({ kind: 'done' });
 });
 
-test("a stop keeps its own node's maintenance lock, and is refused during another node's maintenance", async () => {
+test("stopping a node keeps that node's maintenance lock, and is refused during another node's maintenance", async () => {
   const site = new Site(3);
   await site.take(2);
   expect(await soon(site.turn(2).take(STOP))).toMatchObject({ kind: 'done', isChanged: false });

@@ -49,7 +49,7 @@ it.each(SEEDS)('a cluster keeps its leader when all nodes pause together (seed %
   expect(failoverMs('silence')).toBeLessThan(600);
 });
 
-it.each(SEEDS)('a starved cluster keeps its leader, but replaces a killed leader at once (seed %i)', (seed) => {
+it.each(SEEDS)('a CPU-starved cluster keeps its leader, but replaces a killed leader at once (seed %i)', (seed) => {
   const { ballot, starve, failoverMs } = clusterOf(seed);
   const before = ballot();
   for (const longestMs of [220, 500, 1200]) starve(10, longestMs);
@@ -60,7 +60,7 @@ it.each(SEEDS)('a starved cluster keeps its leader, but replaces a killed leader
 it.each([
   { quietMs: 0, limitMs: 1700 },
   { quietMs: 30_000, limitMs: 600 },
-])('a silent leader is replaced within $limitMs ms, $quietMs ms after the last stalls', ({ quietMs, limitMs }) => {
+])('a silent leader is replaced within $limitMs ms, $quietMs ms after hosts last stalled', ({ quietMs, limitMs }) => {
   const { pass, starve, failoverMs } = clusterOf(1);
   starve(10, 1200);
   pass(quietMs);

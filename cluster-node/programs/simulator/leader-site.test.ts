@@ -15,7 +15,7 @@ function settled(): SitedCluster {
 }
 
 it.for(Array.from({ length: SEEDS }, (_, at) => at + 1))(
-  'leadership does not keep moving to the preferred site while links flap, seed %i',
+  'leadership does not keep moving to the preferred data center while links flap, seed %i',
   (seed) => {
     const random = new Random(seed);
     const inSite = seed % 2 === 0 ? [4, 5] : [3];
@@ -47,7 +47,7 @@ it.for(Array.from({ length: SEEDS }, (_, at) => at + 1))(
   },
 );
 
-it('leadership returns to the preferred site after each isolation, each time after a longer wait', () => {
+it('leadership returns to the preferred data center after each isolation of it, each time after a longer wait', () => {
   const cluster = settled();
   for (const wait of [100, 400]) {
     cluster.isolate([3]);
@@ -60,7 +60,7 @@ it('leadership returns to the preferred site after each isolation, each time aft
   }
 });
 
-it("the preferred site does not undo an operator's failover, even after the former leader has restarted", () => {
+it('leadership does not return to the preferred data center after an operator moved it away, even after the former leader has restarted', () => {
   const cluster = settled();
   cluster.failover(1);
   cluster.pass(3);
@@ -75,7 +75,7 @@ it("the preferred site does not undo an operator's failover, even after the form
   expect(cluster.leader).toBe(3);
 });
 
-it('the return to the preferred site waits while a node is held or has a fault, without backing off', () => {
+it("leadership's return to the preferred data center is postponed, without backing off, while a node is on hold or has an injected fault", () => {
   const cluster = settled();
   cluster.hold(2, 150);
   cluster.pass(2);
@@ -96,14 +96,14 @@ it.for<[string, (cluster: SitedCluster) => void]>([
   ['has a full disk', (cluster) => cluster.node(3).strain.fillDisk(1e9)],
   ['does not hear a follower', (cluster) => cluster.cut.add(`${3 - cluster.leader}>3`)],
   ['is not heard by a follower', (cluster) => cluster.cut.add(`3>${3 - cluster.leader}`)],
-])('leadership does not move to a node in the preferred site that %s', ([, spoil]) => {
+])('leadership does not move to a node in the preferred data center that %s', ([, spoil]) => {
   const cluster = new SitedCluster({ seed: 1, size: 3, inSite: [3] });
   spoil(cluster);
   cluster.pass(40);
   expect([cluster.handOvers, cluster.obstacle]).toEqual([[], 'noCandidate']);
 });
 
-it('the return to the preferred site waits longer after a failed hand-over', () => {
+it("leadership's return to the preferred data center waits longer after a failed hand-over", () => {
   const cluster = new SitedCluster({ seed: 1, size: 3, inSite: [3] });
   vi.spyOn(cluster.node(cluster.leader), 'transfer').mockImplementationOnce(() => undefined);
   cluster.pass(100);

@@ -37,7 +37,7 @@ it('log rotation keeps at most three files, and the writer keeps using its descr
   expect(await rotateLog(path, bounds)).toBe(false);
 });
 
-it('the log lines since an offset are returned, also if the log was rotated since', async () => {
+it("the lines of a node's log file since an offset are returned, also if the file was rotated since", async () => {
   appendSupervisorLine(path, 'info', 'before');
   const offset = logFileSize(path);
   appendFileSync(path, 'one\ntwo\nthree\n');

@@ -44,7 +44,7 @@ const note = (pause: Partial<NodePause>) =>
   });
 const isNoted = () => existsSync(join(nodeDir, nodeLayout.pause));
 
-it('a paused node is not resumed while its holder lives, or if no pause is recorded', async () => {
+it('a node suspended by fault injection is not resumed while the process that suspended it lives, or if no suspension is recorded', async () => {
   expect(await endAbandonedNodePause(nodeDir)).toBeNull();
   note({});
   expect(await endAbandonedNodePause(nodeDir)).toBeNull();
@@ -55,14 +55,14 @@ it('a paused node is not resumed while its holder lives, or if no pause is recor
 it.each<[string, Partial<NodePause>]>([
   ['its holder is gone', { holder: gone }],
   ['its holder has missed the deadline', { untilUptimeMs: hostUptimeMs() - 1000 }],
-])('a paused node is resumed when %s', async (_, pause) => {
+])('a node whose process was suspended by a fault injector (its holder) is resumed when %s', async (_, pause) => {
   note(pause);
   expect(await endAbandonedNodePause(nodeDir)).toMatchObject({ faultId: 'f-aaaaaaaa' });
   await until('the end of the stop', () => !isProcessSuspended(node));
   expect(isNoted()).toBe(false);
 });
 
-it('a paused node is resumed when its holder was killed and is still freeing its memory', async () => {
+it('a node suspended by fault injection is resumed when the process that suspended it was killed and is still freeing its memory', async () => {
   // Freeing a large buffer keeps a process in this state for some tens of milliseconds.
   const large = spawn('dd', ['if=/dev/zero', 'bs=400M'], { stdio: ['ignore', 'pipe', 'ignore'] });
   await once(large.stdout, 'readable');
@@ -72,14 +72,14 @@ it('a paused node is resumed when its holder was killed and is still freeing its
   expect(await endAbandonedNodePause(nodeDir)).toMatchObject({ faultId: 'f-aaaaaaaa' });
 });
 
-it('ending an abandoned pause does not resume another process that has reused the pid', async () => {
+it('resuming a node that a dead fault injector left suspended does not resume another process that has reused the pid', async () => {
   note({ holder: gone, node: { ...node, startTime: '1' } });
   expect(await endAbandonedNodePause(nodeDir)).toBeNull();
   expect(isProcessSuspended(node)).toBe(true);
   expect(isNoted()).toBe(false);
 });
 
-it('the pause file is removed only for the holder that wrote it', () => {
+it("the file that records a node's suspension by fault injection is removed only for the process that wrote it", () => {
   note({});
   removeNodePauseFile(nodeDir, { holder: gone });
   expect(isNoted()).toBe(true);

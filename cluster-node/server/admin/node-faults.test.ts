@@ -44,14 +44,14 @@ const cut = (faultId: string, ttlMs: number, ...links: [number, number][]): Node
   ttlMs,
 });
 
-test('a partition fault cuts only the named links, in the named direction', () => {
+test('an injected network partition cuts only the named links, in the named direction', () => {
   faults.inject(cut('f-00000001', 1000, [1, 2], [3, 1], [2, 3]));
   expect([filter.dropsTo(2), filter.dropsTo(3)]).toEqual([true, false]);
   expect([filter.dropsFrom(3), filter.dropsFrom(2)]).toEqual([true, false]);
   expect(faults.list()).toMatchObject([{ faultId: 'f-00000001', droppedMessages: 2, remainingMs: 1000 }]);
 });
 
-test('a fault ends by itself when its lease expires', () => {
+test('an injected fault ends by itself when it is not renewed in time', () => {
   faults.inject(cut('f-00000001', 1000, [1, 2]));
   pass(999);
   expect(filter.dropsTo(2)).toBe(true);
@@ -61,13 +61,13 @@ test('a fault ends by itself when its lease expires', () => {
   expect(faults.list()).toEqual([]);
 });
 
-test('a fault ends at its deadline even when its timer is late', () => {
+test('an injected fault ends at its deadline even when its timer is late', () => {
   faults.inject(cut('f-00000001', 1000, [1, 2]));
   nowMs += 1000;
   expect(filter.dropsTo(2)).toBe(false);
 });
 
-test('injecting the same fault ID again renews its lease, replaces its links and keeps its count', () => {
+test('injecting a fault with the same ID again extends its deadline, replaces the links it cuts and keeps its count of dropped messages', () => {
   faults.inject(cut('f-00000001', 1000, [1, 2]));
   filter.dropsTo(2);
   pass(900);
@@ -77,7 +77,7 @@ test('injecting the same fault ID again renews its lease, replaces its links and
   expect(ended).toEqual([]);
 });
 
-test('a link that several faults cut stays cut until the last of them ends', () => {
+test('a link between nodes that several injected faults cut stays cut until the last of them ends', () => {
   faults.inject(cut('f-00000001', 500, [1, 2]));
   faults.inject(cut('f-00000002', 1000, [1, 2], [1, 2]));
   expect(filter.dropsTo(2)).toBe(true);
@@ -97,14 +97,14 @@ const links = [
 ];
 const inject = (fault: NodeFaultLease['fault']) => faults.inject({ faultId, fault, ttlMs: 60_000 });
 
-test('only the sender drops messages on a lossy link, so that the loss ratio is not applied twice', () => {
+test('with injected packet loss only the sending node drops messages, so that the loss ratio is not applied twice', () => {
   inject({ kind: 'lossyLinks', links, lossRatio: 0.3 });
   draws = [0.29, 0.3, 0];
   expect([filter.dropsTo(2), filter.dropsTo(2), filter.dropsFrom(2)]).toEqual([true, false, false]);
   expect(faults.list()).toMatchObject([{ droppedMessages: 1, hasBitten: true }]);
 });
 
-test('a slow link keeps the order in spite of jitter, and healing it sends the delayed messages', () => {
+test('a link with injected latency keeps messages in order in spite of jitter, and ending the fault sends the delayed messages', () => {
   inject({ kind: 'slowLinks', links, delayMs: 100, jitterMs: 50 });
   const sent: string[] = [];
   const send = (name: string) => filter.delay(2, 10, () => sent.push(name));
@@ -121,7 +121,7 @@ test('a slow link keeps the order in spite of jitter, and healing it sends the d
   expect([sent.at(-1), filter.delaysTo(2)]).toEqual(['last', false]);
 });
 
-test('a slow link holds a limited number of bytes', () => {
+test('a link with injected latency buffers only a limited number of bytes of delayed messages', () => {
   inject({ kind: 'slowLinks', links, delayMs: 100, jitterMs: 0 });
   const send = vi.fn();
   for (let count = 0; count < 100; count++) filter.delay(2, 2 ** 20, send);
@@ -129,7 +129,7 @@ test('a slow link holds a limited number of bytes', () => {
   expect(send).toHaveBeenCalledTimes(32);
 });
 
-test('healing a stalled disk releases the write that waits', async () => {
+test('ending an injected disk stall lets the waiting disk write proceed', async () => {
   inject({ kind: 'stalledDisk' });
   const written = vi.fn();
   const writing = gate.pass().then(written);
@@ -140,7 +140,7 @@ test('healing a stalled disk releases the write that waits', async () => {
   expect(gate.isOpen).toBe(true);
 });
 
-test('a kill fault does not end the process if its deadline cannot be stored', () => {
+test("an injected kill does not end the node's process if the time for its restart cannot be stored", () => {
   downtime.arm.mockImplementationOnce(() => {
     throw new Error('no space');
   });

@@ -16,7 +16,7 @@ const put = (key: string, value: string) => ({
   ignoreLease: false,
 });
 
-test('a logged put is displayed with its key, its value and its request ID', () => {
+test('a put in the Paxos log is displayed with its key, its value and its request ID', () => {
   expect(command({ kind: 'put', request: put('colour', 'grün') })).toEqual({
     kind: 'command',
     request,
@@ -53,7 +53,7 @@ test('lease IDs in log entries are displayed as etcdctl writes them', () => {
   expect(ended).toBe('expire lease 000000000000000a if not renewed since slot 7');
 });
 
-test('a logged transaction is displayed with its condition in words and its first 32 operations', () => {
+test('a transaction in the Paxos log is displayed with its condition in words and its first 32 operations', () => {
   const ops = Array.from({ length: 40 }, (_, at) => ({
     request: { $case: 'requestPut' as const, value: put(`k${at}`, 'v') },
   }));
@@ -77,7 +77,7 @@ test('a logged transaction is displayed with its condition in words and its firs
   expect(shown.kind === 'command' && shown.operations.map(({ branch }) => branch)).toEqual(Array(32).fill('then'));
 });
 
-test('control characters and invalid UTF-8 are displayed as hexadecimal, and long values are truncated', () => {
+test('control characters and invalid UTF-8 in a log entry are displayed as hexadecimal, and long values are truncated', () => {
   expect(toDisplayBytes(bytes('a\u001b[31m'))).toEqual({ text: '611b5b33316d', form: 'hex', byteCount: 6 });
   expect(toDisplayBytes(bytes('\u202egnp.exe')).form).toBe('hex');
   expect(toDisplayBytes(Uint8Array.of(0xff, 0xfe))).toEqual({ text: 'fffe', form: 'hex', byteCount: 2 });
@@ -87,7 +87,7 @@ test('control characters and invalid UTF-8 are displayed as hexadecimal, and lon
   expect(long).toEqual({ text: `x${'ü'.repeat(2047)}`, form: 'text', byteCount: 8001 });
 });
 
-test('no-ops, stop entries and undecodable values are each displayed as their own kind', () => {
+test('no-ops, membership changes and undecodable values in the Paxos log are each displayed as their own kind', () => {
   expect(toDisplayValue(new Uint8Array(0))).toEqual({ kind: 'noOp' });
   const member = { memberSlot: 1, nodeId: 'n-test0001', name: 'a', address: '127.0.0.1', peerPort: 1, clientPort: 2 };
   expect(toDisplayValue(encodeConfiguration(firstConfiguration([member])))).toEqual({

@@ -67,7 +67,7 @@ function nodeWith(rule: AutoCompaction) {
 const periodic: AutoCompaction = { mode: 'periodic', retentionMs: 100_000 };
 const rules: AutoCompaction[] = [periodic, { mode: 'revision', revisions: 100 }];
 
-test.for(rules)('$mode compaction keeps the configured history, and at most a tenth more', async (rule) => {
+test.for(rules)('$mode auto-compaction keeps the configured revisions, and at most a tenth more', async (rule) => {
   const node = nodeWith(rule);
   await node.run(100);
   expect(node.proposals).toBe(0);
@@ -120,7 +120,7 @@ test.for([
   },
 );
 
-test.for(['a restore', 'damage to its file'])('the compaction schedule starts over after %s', async (event) => {
+test.for(['a restore', 'damage to its file'])('the auto-compaction schedule starts over after %s', async (event) => {
   const node = nodeWith(periodic);
   await node.run(90);
   if (event !== 'a restore') writeFileSync(node.path, '{');

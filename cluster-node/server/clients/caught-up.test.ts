@@ -26,7 +26,7 @@ function watched() {
   return { watch, reads, pass };
 }
 
-test('a node is caught up as of the start of a read, and only once that is answered', async () => {
+test('a node records that it had all acknowledged writes as of the start of a linearizable read, and only once that read is answered', async () => {
   const { watch, reads, pass } = watched();
   await pass(5000);
   expect([watch.take(), reads.length]).toEqual([null, 1]);
@@ -38,7 +38,7 @@ test('a node is caught up as of the start of a read, and only once that is answe
   expect([watch.take(), reads.length]).toEqual([null, 3]);
 });
 
-test('after the wall clock was set back, the caught-up time is computed from the elapsed time', async () => {
+test('the time up to which a node has all acknowledged writes is computed from the elapsed time after the wall clock was set back', async () => {
   const clock = { ms: 5000, unixMs: 900_000 };
   const read = () => Promise.resolve();
   const watch = new CaughtUpMonitor({
@@ -56,7 +56,7 @@ test('after the wall clock was set back, the caught-up time is computed from the
 test.each([
   { what: 'the host was suspended', unixMs: 91_000, expected: START },
   { what: 'the clock was set back', unixMs: -91_000, expected: START - 91_000 },
-])('the caught-up time is not too late if $what during the read', async ({ unixMs, expected }) => {
+])('the time up to which a node has all writes is not overstated if $what in a read', async ({ unixMs, expected }) => {
   const { watch, reads, pass } = watched();
   reads[0]?.resolve();
   await pass(0, unixMs);

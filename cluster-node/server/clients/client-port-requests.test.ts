@@ -22,7 +22,7 @@ test('a write is acknowledged once it is durable and applied, with its own resul
   expect(node.valueOf('a')).toBe('second');
 });
 
-test('a command names its origin, its user and the oldest write that still waits', async () => {
+test("the log entry of a write names the node that proposed it, its user and that node's oldest unanswered write", async () => {
   const node = await LoneNode.start();
   await node.write(put('a'));
   await Promise.all([node.write(put('b')), node.port.propose(put('c'), TIMEOUT_MS, { isPatient: true, user: 'ann' })]);
@@ -30,7 +30,7 @@ test('a command names its origin, its user and the oldest write that still waits
   expect(lastCommand(node)).toMatchObject({ request, acknowledgedBelow: 2, user: 'ann' });
 });
 
-test('a checked write builds its operation once, from the state that it is applied to', async () => {
+test('a write whose operation depends on the current state builds it once, from the state that it is applied to', async () => {
   const node = await LoneNode.start();
   node.holdDisk();
   const narrow = vi.fn(() => put('copy', node.valueOf('a') ?? 'nothing'));
@@ -45,7 +45,7 @@ test('a checked write builds its operation once, from the state that it is appli
   expect(narrow).toHaveBeenCalledOnce();
 });
 
-test('a read waits for the slot that the leader names', async () => {
+test('a linearizable read waits until the node has applied the slot that the leader names', async () => {
   const submit = vi.fn();
   const node = await LoneNode.start();
   vi.spyOn(node.loop, 'submit').mockImplementation(submit);
@@ -60,7 +60,7 @@ test('a read waits for the slot that the leader names', async () => {
   expect(answered).toHaveBeenCalled();
 });
 
-test('a write that is overdue at a tick has an unknown outcome', async () => {
+test('a write that is still undecided at its timeout fails with an unknown outcome', async () => {
   const node = await LoneNode.start();
   node.holdDisk();
   const write = node.write(put('a'));
@@ -84,7 +84,7 @@ test.for<[string, object]>([
   expect(node.machine.appliedUpTo).toBe(appliedUpTo);
 });
 
-test('a client call waits until the serving gate admits it', async () => {
+test("a client call waits until the node's check of its log against its peers allows it to serve", async () => {
   const admission = Promise.resolve();
   const { port } = await LoneNode.start({ gate: { admission: () => admission } });
   expect(port.admission()).toBe(admission);
@@ -103,7 +103,7 @@ test.for<[string, object, KvOperation, boolean]>([
   ['a renewal without memory', { memory: { isShort: true } }, renewal, false],
   ['a deletion without memory', { memory: { isShort: true } }, batch([op.delete({ key: Uint8Array.of(1) })]), false],
   ["a put on a leader's full disk", { logDisk: { isFull: true } }, put('a'), true],
-])('only writes that need space are refused for lack of it: %s', async ([, parts, operation, isRefused]) => {
+])('a full disk or memory refuses only writes that need space: %s', async ([, parts, operation, isRefused]) => {
   const node = await LoneNode.start(parts);
   const [outcome] = await Promise.allSettled([node.write(operation)]);
   const refused = { reason: { reason: 'noSpace', mayHaveHappened: false } };
@@ -141,7 +141,7 @@ test('lease time does not advance while the node has no leader', async () => {
   expect(node.machine.leases.size).toBe(1);
 });
 
-test('lease time does not advance while an earlier generation may renew the leases', async () => {
+test('after a restore, leases do not count down while the cluster from before the restore may still be renewing them', async () => {
   const node = await LoneNode.start({ config: { generation: { number: 2, takenBackTo: 5 }, seed: { slot: 9 } } });
   // The lease stands for one in the seed.
   vi.spyOn(RecoveryGate.prototype, 'refuses').mockReturnValueOnce(false);
@@ -159,12 +159,12 @@ test('a follower ends no lease, because it may not have applied the last renewal
   expect(node.machine.leases.size).toBe(1);
 });
 
-test('the minimum lease TTL is longer than a failover', async () => {
+test('the minimum lease TTL is longer than a leader failover', async () => {
   const { port } = await LoneNode.start({ config: { electionTimeoutMs: 3000 } });
   expect(port).toMatchObject({ minLeaseSeconds: 5, generation: 1, takenBackTo: 0 });
 });
 
-test('a node that has heard no other clock waits for a leader before it stamps a write, within the same deadline', async () => {
+test("a node that has not yet compared its clock with a peer's waits for a leader before it timestamps a write, within the write's deadline", async () => {
   const node = await LoneNode.start();
   vi.spyOn(node.port.stamper, 'isUnchecked', 'get').mockReturnValue(true);
   const proposal = vi.spyOn(node.pending, 'proposal');
@@ -179,7 +179,7 @@ test('a node that has heard no other clock waits for a leader before it stamps a
 test.for([
   { kind: 'plain', narrow: undefined },
   { kind: 'checked', narrow: () => put('a') },
-])('a $kind write whose client has gone is refused and never applied', async ({ narrow }) => {
+])('a $kind write whose client has disconnected is refused and never applied', async ({ narrow }) => {
   const node = await LoneNode.start();
   const call = callOf(undefined, 'cancelled').counted;
   const write = node.port.propose(put('a'), TIMEOUT_MS, { isPatient: true, call, ...(narrow && { narrow }) });

@@ -36,14 +36,14 @@ test('a watcher hears of past changes, and of new ones as they are applied', asy
   expect(watcher.heard).toEqual(['a/past', 'a/new']);
 });
 
-test("the client API sees each member's release and whether it is connected", async () => {
+test('the client API sees which software release each member runs and whether it is connected', async () => {
   const links = { releaseOf: () => 10, isConnected: (member: number) => member === 2, expectAt: vi.fn() };
   const { port, loop } = await LoneNode.start({ links });
   expect([port.releaseOf(2), port.isConnected(2), port.isConnected(3)]).toEqual([10, true, false]);
   expect(port).toMatchObject({ nextMemberSlot: 2, leaderBallot: loop.status().promised });
 });
 
-test('a node sends the ages of its leases to its peers', async () => {
+test('a node sends its peers the time since each lease was last renewed', async () => {
   const links = { releaseOf: () => null, isConnected: () => true, expectAt: vi.fn(), sendCall: vi.fn() };
   const node = await LoneNode.start({ links, membership: { slots: [1, 2], members: [] } });
   await node.write({ kind: 'leaseGrant', request: { ID: 1n, TTL: 10n } });

@@ -4,7 +4,7 @@ import { NodeClientApiBackend, type NodeApiBackendDeps } from './client-port.ts'
 test.each([
   { backlogged: 'logDisk', reason: 'slowDisk' },
   { backlogged: 'loop', reason: 'busy' },
-])('a backlog in $backlogged refuses requests as $reason', async ({ backlogged, reason }) => {
+])("a backlog in the node's $backlogged refuses client requests as $reason", async ({ backlogged, reason }) => {
   const port = new NodeClientApiBackend({
     config: {},
     self: { memberSlot: 1 },

@@ -79,7 +79,7 @@ function follower() {
   return nodeOver(lone);
 }
 
-test("a departed client's write is dropped, even if a leader appears in the same loop iteration", async () => {
+test("a disconnected client's waiting write is dropped, even if a leader appears in the same event loop iteration", async () => {
   const node = nodeOver();
   const [gone] = [node.write('gone'), node.write('kept')];
   await node.settle();
@@ -91,7 +91,7 @@ test("a departed client's write is dropped, even if a leader appears in the same
   expect(node.failures).toEqual(['noLeader']);
 });
 
-test('a write is not sent if its client left before it was proposed, or in the same loop iteration', async () => {
+test('a write is not sent to the leader if its client disconnected before it was proposed, or in the same event loop iteration', async () => {
   const node = follower();
   const early = node.call();
   early.closed();
@@ -103,7 +103,7 @@ test('a write is not sent if its client left before it was proposed, or in the s
   expect([node.pending.size, node.failures]).toEqual([1, []]);
 });
 
-test("a departed client's write is not resent to the next leader, but still gets its result", async () => {
+test("a disconnected client's write is not resent to the next leader, but still gets its result if it is decided", async () => {
   const node = follower();
   const [gone, kept] = [node.write('gone'), node.write('kept')];
   await node.settle();
@@ -118,7 +118,7 @@ test("a departed client's write is not resent to the next leader, but still gets
   expect([await gone.outcome, node.failures]).toEqual([result, []]);
 });
 
-test("a write is not sent after its client's deadline, which may pass during a stall of the node", async () => {
+test("a write is not sent to the leader after its client's deadline, which may pass during a stall of the node", async () => {
   const node = nodeOver();
   const client = node.call();
   client.deadlineMs = node.lone.nowMs + 500;
@@ -131,7 +131,7 @@ test("a write is not sent after its client's deadline, which may pass during a s
   expect(node.sent).toEqual(['kept']);
 });
 
-test('after a stall, a closed connection is noticed before its last request is sent', async () => {
+test("after a stall, a node notices that a client has disconnected before it sends that client's last request to the leader", async () => {
   const node = follower();
   node.write('before');
   await node.settle();
@@ -143,7 +143,7 @@ test('after a stall, a closed connection is noticed before its last request is s
   expect(node.sent).toEqual(['before']);
 });
 
-test("a departed client's reserved slot is filled with a no-op, so that later writes go on", async () => {
+test('a log slot reserved for a client that has disconnected is filled with a no-op, so that later writes go on', async () => {
   const node = nodeOver(establishedLeader());
   const gone = node.write('gone', node.call(), 'reserve');
   node.write('kept');

@@ -63,7 +63,7 @@ test("time without a leader does not count towards a lease's TTL", () => {
   expect(ends(clock, leases, { from: 100_000, to: 130_000 })).toEqual([[115_000, 20n]]);
 });
 
-test('lease ages from a peer take effect at the next poll, and only for the slots that they name', () => {
+test('the lease ages that a peer reports take effect at the next expiry check, and only for leases renewed up to the slots that they name', () => {
   const [teller, clock, leases] = [new LeaseClock(), new LeaseClock(), leasesOf(20)];
   ends(teller, new LeaseTable(), { from: 0, to: 750 });
   ends(teller, leasesOf(20), { from: 1000, to: 4000 });
@@ -77,7 +77,7 @@ test('lease ages from a peer take effect at the next poll, and only for the slot
   ]);
 });
 
-test('a restarted node learns nearly all elapsed lease time from a short summary, and never more', () => {
+test("a restarted node learns from a peer's short summary nearly all the time that each lease has aged, and never more", () => {
   const [clock, leases, restarted, copies] = [new LeaseClock(), new LeaseTable(), new LeaseClock(), new LeaseTable()];
   for (let at = 1; at <= 900; at++) {
     for (const table of [leases, copies]) table.grant({ id: BigInt(at), ttl: 1000, renewedAt: at });
@@ -119,7 +119,7 @@ test('thousands of leases expire in bounded batches, and none is missed', () => 
   expect(found[0]).toBeGreaterThanOrEqual(1000);
 });
 
-test('after an overload, lease holders have five seconds to renew', () => {
+test('after a node was overloaded, lease holders have five seconds to renew before their leases expire', () => {
   const [clock, leases] = [new LeaseClock(), leasesOf(15, 60)];
   ends(clock, leases, { from: 0, to: 14_000 });
   clock.beginGrace();

@@ -32,7 +32,7 @@ function expiry(overloaded: 'leader' | 'follower', untilMs: number) {
   return seen;
 }
 
-test.each(['leader', 'follower'] as const)('an overloaded %s delays the end of a lease, within bounds', (role) => {
+test.each(['leader', 'follower'] as const)('an overloaded %s delays the expiry of a lease, within bounds', (role) => {
   expect(expiry(role, -1)).toEqual({ atMs: 15_000, announcements: 0 });
   expect(expiry(role, 5000)).toEqual({ atMs: 15_000, announcements: 21 });
   expect(expiry(role, 16_000).atMs).toBe(21_000);

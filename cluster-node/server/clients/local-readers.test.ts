@@ -7,7 +7,7 @@ function observe(hasWatchers: boolean) {
   return { readers, reports };
 }
 
-test('a node reports local readers at its first read, and for a few seconds afterwards', () => {
+test('a node reports that it has reading clients, which need decisions promptly, at its first read and for a few seconds afterwards', () => {
   const { readers, reports } = observe(false);
   readers.repeat(0);
   readers.onRead();
@@ -17,7 +17,7 @@ test('a node reports local readers at its first read, and for a few seconds afte
   expect(reports).toEqual([true, true, true, false, false]);
 });
 
-test('a node reports local readers for as long as it has a watcher', () => {
+test('a node reports that it has reading clients, which need decisions promptly, for as long as it has a watcher', () => {
   const { readers, reports } = observe(true);
   for (const nowMs of [0, 3_600_000]) readers.repeat(nowMs);
   expect(reports).toEqual([true, true]);

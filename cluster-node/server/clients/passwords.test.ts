@@ -11,7 +11,7 @@ function startHasher(): ThreadedPasswordHasher {
   return new ThreadedPasswordHasher();
 }
 
-test('a password matches only its own hash, also when an earlier check is remembered', async () => {
+test('a password matches only its own hash, also when the result of an earlier check is cached', async () => {
   const passwords = startHasher();
   const [own, other] = [hashSync('secret', 4), hashSync('other', 4)];
   const checks = [
@@ -27,7 +27,7 @@ test('a password matches only its own hash, also when an earlier check is rememb
   expect(await passwords.matches('new', await passwords.hash('new'))).toBe(true);
 });
 
-test('a queued password check is dropped only when all its callers have gone', async () => {
+test('a queued password check is dropped only when all its callers have disconnected', async () => {
   const passwords = startHasher();
   const hash = hashSync('secret', 4);
   const ask = (password: string, isGone: boolean) =>

@@ -34,7 +34,7 @@ function started() {
   };
 }
 
-test('a read is not answered by a read index that the core took before the read began', async () => {
+test('a linearizable read is not answered by a read index that was requested before the read began', async () => {
   const { pending, read, ends } = started();
   read();
   pending.readTaken();
@@ -44,7 +44,7 @@ test('a read is not answered by a read index that the core took before the read 
   expect(await ends()).toEqual(['answered', 'waits']);
 });
 
-test('each read waits for its own slot, in whatever order the indexes arrive', async () => {
+test('each linearizable read waits for the slot of its own read index, in whatever order the indexes arrive', async () => {
   const { pending, read, ends } = started();
   for (let count = 0; count < 3; count++) {
     read();
@@ -61,7 +61,7 @@ test('each read waits for its own slot, in whatever order the indexes arrive', a
   expect(await ends()).toEqual(['answered', 'answered', 'answered']);
 });
 
-test('a read that outlives another of the same index is still answered', async () => {
+test('a linearizable read is still answered after another read that shares its read index has timed out', async () => {
   const { pending, read, pass, ends } = started();
   read(100);
   read(1000);
@@ -74,7 +74,7 @@ test('a read that outlives another of the same index is still answered', async (
   expect(await ends()).toEqual(['timeout', 'answered', 'answered']);
 });
 
-test('a read index that is never answered is given up', () => {
+test('a node abandons a read index request that is not answered within ten seconds', () => {
   const { node, read, pass } = started();
   read();
   pass(9900);
@@ -84,7 +84,7 @@ test('a read index that is never answered is given up', () => {
   expect(node.abandoned).toEqual([1]);
 });
 
-test('a write whose slot may have been skipped has an unknown outcome, and is never called refused', async () => {
+test('a write whose slot the node may have skipped by a snapshot has an unknown outcome, and is never reported as refused', async () => {
   const { pending, write, ends } = started();
   write();
   write();
@@ -94,7 +94,7 @@ test('a write whose slot may have been skipped has an unknown outcome, and is ne
   expect(await ends()).toEqual(['unknown', 'unknown']);
 });
 
-test('a write that is overdue is abandoned, so that the core does not send it again', async () => {
+test('a write that has timed out is abandoned, so that the Paxos core does not send it again', async () => {
   const { node, write, pass, ends } = started();
   write();
   pass(500);
@@ -103,7 +103,7 @@ test('a write that is overdue is abandoned, so that the core does not send it ag
   expect([await ends(), node.abandoned]).toEqual([['unknown', 'waits'], [1]]);
 });
 
-test('a write is abandoned when its client leaves, and no longer holds back the acknowledged sequence', () => {
+test("a write is abandoned when its client disconnects, and no longer counts as the node's oldest unanswered write", () => {
   const { node, pending, write } = started();
   const call: ClientCall = { departure: null, deadlineMs: Infinity, proposal: 0, onDeparture: null };
   void pending.proposal(pending.next().sequence, 1000, call);
@@ -135,7 +135,7 @@ test('a read with a later deadline still times out after an earlier read has tim
   expect(await ends()).toEqual(['timeout', 'timeout']);
 });
 
-test('no sequence number is used twice, or the machine would skip a write as a duplicate', () => {
+test('a node never gives two writes the same sequence number, or the state machine would skip one as a duplicate', () => {
   const { node, pending, read } = started();
   read(1000, 750);
   pending.readTaken();
@@ -143,7 +143,7 @@ test('no sequence number is used twice, or the machine would skip a write as a d
   expect([...node.asked, pending.next().sequence]).toEqual([1, 2, 3]);
 });
 
-test('the oldest waiting write holds back the acknowledged sequence, whatever ends after it', () => {
+test('the sequence number below which a node declares its writes answered stays at the oldest waiting write, whichever later writes end', () => {
   const { pending, write, read } = started();
   read();
   for (let count = 0; count < 3; count++) write();
@@ -153,7 +153,7 @@ test('the oldest waiting write holds back the acknowledged sequence, whatever en
   expect(pending.next().acknowledgedBelow).toBe(4);
 });
 
-test('answers wait while the log is unconfirmed, and only those that are due are released', async () => {
+test("answers to clients are held until peers confirm that the node's log matches theirs, and then only the completed ones are sent", async () => {
   const { node, pending, write, read, ends } = started();
   node.mayAnswer = false;
   write();
@@ -171,7 +171,7 @@ test('answers wait while the log is unconfirmed, and only those that are due are
   expect(await ends()).toEqual(['answered', 'waits', 'answered', 'waits']);
 });
 
-test('a read may wait for a leader but not for a busy one, and its timeout names the missing leader', async () => {
+test('a read may wait for a leader to be elected but fails at once if the leader is busy, and its timeout says that there is no leader', async () => {
   const { node, pending, read, pass, ends } = started();
   read(1000, 750);
   pending.readTaken();

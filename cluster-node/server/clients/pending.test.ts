@@ -26,7 +26,7 @@ function pass(ms: number): void {
   pending.expire();
 }
 
-test('the acknowledged sequence is that of the oldest write that still waits', async () => {
+test('the sequence number below which a node declares its writes answered is that of the oldest write that still waits', async () => {
   const first = pending.next();
   expect(first).toEqual({ sequence: 1, acknowledgedBelow: 1 });
   const answer = pending.proposal(1, 1000);
@@ -40,7 +40,7 @@ test('the acknowledged sequence is that of the oldest write that still waits', a
   expect(pending.next()).toEqual({ sequence: 4, acknowledgedBelow: 4 });
 });
 
-test('a proposal that timed out may have happened; a refused one has not', async () => {
+test('a proposal that timed out is reported as possibly applied, and a refused one as certainly not applied', async () => {
   const late = pending.proposal(pending.next().sequence, 100);
   const refused = pending.proposal(pending.next().sequence, 1000);
   const outcomes = Promise.allSettled([late, refused]);
@@ -54,7 +54,7 @@ test('a proposal that timed out may have happened; a refused one has not', async
   expect(abandoned).toEqual([1]);
 });
 
-test('reads share a read index until the core takes it, and are answered when its slot is applied', async () => {
+test('linearizable reads share a read index request until the Paxos core starts on it, and are answered when its slot is applied', async () => {
   const reads = Promise.all([pending.read(1000), pending.read(1000)]);
   expect(started).toEqual([1]);
   pending.readTaken();
@@ -99,13 +99,13 @@ test('each pending write times out after its own timeout', async () => {
   expect(over).toEqual([2, 4, 3, 1]);
 });
 
-test('stopping fails all pending writes and reads', async () => {
+test('stopping a node fails all its pending writes and reads', async () => {
   const outcomes = Promise.allSettled([pending.proposal(pending.next().sequence, 1000), pending.read(1000)]);
   pending.stop();
   expect(await outcomes).toMatchObject([{ reason: { reason: 'stopping' } }, { reason: { reason: 'stopping' } }]);
 });
 
-test("the node's own read does not count as a waiting client", async () => {
+test('a read that the node issues for itself does not count as a waiting client', async () => {
   const own = pending.ownRead(1000);
   const clients = pending.read(1000);
   expect(pending.size).toBe(1);

@@ -18,7 +18,7 @@ const start = (generation: object) =>
 test.for<[string, KvOperation]>([
   ['put', put(TEST_KEY)],
   ['deletion', { kind: 'deleteRange', request: DeleteRangeRequest.create({ key: bytes(TEST_KEY) }) }],
-])("a recovered node refuses every change before the console's test %s", async ([, testWrite]) => {
+])("after a disaster recovery, a node refuses all writes until the console's test %s", async ([, testWrite]) => {
   const node = await start(recovered);
   const changes: KvOperation[] = [
     put('a'),
@@ -39,7 +39,7 @@ test.for<[string, KvOperation]>([
   expect(node.valueOf('a')).toBe('served');
 });
 
-test('a recovered node is alive, but neither ready nor healthy, until the test write', async () => {
+test('after a disaster recovery, a node is alive, but neither ready nor healthy, until the management console has made its test write', async () => {
   const node = await start(recovered);
   const checks = new HealthChecks(Object.assign(node.port, { troubles: () => [] }));
   const query = new URLSearchParams();
@@ -53,7 +53,7 @@ test('a recovered node is alive, but neither ready nor healthy, until the test w
   expect(await probe()).toEqual([true, true, '']);
 });
 
-test('a restored node waits for the console too', async () => {
+test('a node restored from a backup refuses writes until the management console has made its test write', async () => {
   const node = await start(restored);
   await expect(node.write(put('a'))).rejects.toMatchObject({ reason: 'awaitsConsole' });
   await asConsole(node, put(TEST_KEY));
@@ -66,7 +66,7 @@ test.for([
   ['has no leader', { believedLeader: 0 }, []],
   ['lags behind the first write', { leaderUpTo: 1 }, []],
   ['has heard the former majority', { isOvertaken: true }, ['formerQuorum']],
-] as const)('a recovered node that %s raises only the matching alarm', ([, given, kinds]) => {
+] as const)('after a disaster recovery, a node that %s raises only the matching alarm', ([, given, kinds]) => {
   const { believedLeader, leaderUpTo, isOvertaken } = {
     believedLeader: 2,
     leaderUpTo: 0,

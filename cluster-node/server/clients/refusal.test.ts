@@ -42,22 +42,22 @@ test.each<[string, Partial<Row>, string | undefined]>([
   ['only checks the port', { ...atHandshake, refusedHandshakes: { slow: 9 } }, undefined],
   ['times out', timedOut, 'timedOut'],
   ['timed out in an outage that is over', { ...timedOut, failingForMs: 30_000, failedMsAgo: 3000 }, undefined],
-])('only a lasting refusal of clients is reported: a client that %s', (_, row, reason) => {
+])('a node reports only clients that keep failing, judging a client that %s', (_, row, reason) => {
   expect(among([row])?.reason).toBe(reason);
 });
 
-test('a client that never worked does not hide one that has stopped working', () => {
+test("a node's report of failing clients prefers a client that has stopped working to one that never worked", () => {
   const stopped = { servedMsAgo: 9000, failingForMs: 8900 };
   expect(among([atHandshake, stopped])).toEqual({ reason: 'denied', forMs: 8900, wasServed: true });
 });
 
-test('calls that the node refuses for its own reasons count although their client is served in between', () => {
+test('a node reports calls that it refuses for its own reasons, such as overload, although their client is served in between', () => {
   const served = { servedMsAgo: 10, failingForMs: null };
   expect(among([served], { ok: 900, overloaded: 6 })?.reason).toBe('overloaded');
   expect(among([served], { ok: 900, overloaded: 1, denied: 50 })).toBeNull();
 });
 
-describe('refusals, as the client meter counts them:', () => {
+describe("in a node's report of clients that keep failing,", () => {
   const put = new GrpcMethodMeter('/etcdserverpb.KV/Put', { type: 'unary', isTimed: true });
 
   function call(meter: ClientMeter, host: number, error: EtcdError | null): void {
@@ -91,7 +91,7 @@ describe('refusals, as the client meter counts them:', () => {
     expect(mended.slice(189, 191).map((one) => one?.reason)).toEqual(['handshake', undefined]);
   });
 
-  test('one aborted handshake does not revive refusals at the connection limit', () => {
+  test('one aborted handshake does not bring back earlier refusals at the connection limit', () => {
     const found = during(60, (meter, second) => {
       if (second < 20) meter.onHandshakeRefused('10.0.0.7', 'overLimit');
       if (second === 47) meter.onHandshakeRefused('10.0.0.7', 'aborted');
@@ -100,7 +100,7 @@ describe('refusals, as the client meter counts them:', () => {
     expect(new Set(found.slice(31))).toEqual(new Set([null]));
   });
 
-  test('many clients that each fail once a minute count as a refusal, unless another client is served', () => {
+  test('many clients that each fail once a minute count as a lasting failure, unless another client is served', () => {
     const pods = (meter: ClientMeter, second: number) =>
       call(meter, second % 60, second < 60 ? null : authErrors.userEmpty);
     const found = during(180, pods);

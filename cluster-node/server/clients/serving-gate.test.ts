@@ -46,24 +46,24 @@ it.for([
   ['inDoubt', 'waits'],
   ['split', 'fails'],
   ['odd', 'fails'],
-] as const)("calls wait at a node's start; once its log standing is %s, each %s", async ([standing, end]) => {
+] as const)('client calls wait at startup; if the log check with peers says %s, each %s', async ([standing, end]) => {
   const becomes = started();
   expect(await becomes('unconfirmed')).toEqual(['waits', 'waits', 'waits']);
   expect(await becomes(standing)).toEqual([end, end, end]);
 });
 
-it('a node that reaches no peer admits calls after a while, but gives no answer for the cluster', async () => {
+it('a starting node that reaches no peer admits serializable reads after a while, but answers no write or linearizable read', async () => {
   expect(await started()('unconfirmed', 1500)).toEqual(['goes on', 'waits', 'waits']);
 });
 
-it("the serving gate passes a new leader's ballot to the log comparison before it allows an answer", () => {
+it("under a new leader's ballot, a node answers no write or linearizable read until it has compared its log with its peers' again", () => {
   const comparison = { standing: 'agreed' as LogAgreement, follow: vi.fn(() => (comparison.standing = 'unconfirmed')) };
   const gate = new ServingGate({ comparison, leaderBallot: () => 2050, onOpen: vi.fn(), onShut: vi.fn() });
   expect(gate.mayAnswer()).toBe(false);
   expect(comparison.follow).toHaveBeenCalledWith(2050);
 });
 
-it("the serving gate admits a new call by the log's current standing, also long after the start", async () => {
+it("a node admits, delays or refuses a new client call by whether its log currently matches its peers', also long after its start", async () => {
   const comparison = { standing: 'agreed' as LogAgreement, follow: vi.fn() };
   const gate = new ServingGate({ comparison, leaderBallot: () => 1025, onOpen: vi.fn(), onShut: vi.fn() });
   gate.tick(0);
@@ -83,7 +83,7 @@ it("the serving gate admits a new call by the log's current standing, also long 
   }
 });
 
-it('the serving gate counts its wait at the start from its first tick', () => {
+it("the time for which a starting node holds client calls to compare its log with its peers' counts from its first timer tick", () => {
   const comparison = { standing: 'unconfirmed' as LogAgreement, follow: vi.fn() };
   const gate = new ServingGate({ comparison, leaderBallot: () => 0, onOpen: vi.fn(), onShut: vi.fn() });
   for (const nowMs of [9000, 10_499]) gate.tick(nowMs);

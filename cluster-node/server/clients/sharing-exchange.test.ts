@@ -55,14 +55,14 @@ test.each([
   ['apps as shop at 10.0.0.7', true],
   ['shop at 10.0.0.8', false],
   ['sho', false],
-])('a rate limit on "%s" applies to the client: %s, and never to a console', (client, applies) => {
+])('a rate limit on "%s" matches the sample client: %s, and never the management console', (client, applies) => {
   const { limits } = start(1);
   limits.set({ ...block, client });
   expect(limits.admits(shop)).toBe(!applies);
   expect(limits.admits({ ...shop, certificate: CONSOLE_USER })).toBe(true);
 });
 
-test('a rate limit survives a restart, reaches a new node, and expires on time at both nodes', async () => {
+test('a client rate limit survives a restart, reaches a new node, and expires on time at both nodes', async () => {
   await start(1).exchange.limit(block);
   nowMs += 40_000;
   const nodes = [start(1), start(2)];
@@ -74,7 +74,7 @@ test('a rate limit survives a restart, reaches a new node, and expires on time a
   expect(blocking()).toEqual([false, false]);
 });
 
-test('a node that missed the removal does not bring the limit back, even if the second console has a late clock', async () => {
+test('a node that missed the removal of a rate limit does not bring it back, even if the console that removed it has a clock that is behind', async () => {
   const first = start(1);
   for (const { exchange } of [start(2), first]) await exchange.limit(block);
   running.delete(2);
@@ -85,7 +85,7 @@ test('a node that missed the removal does not bring the limit back, even if the 
   expect([first, second].flatMap(({ limits }) => limits.active())).toEqual([]);
 });
 
-test('an expired limit does not return after a restart with a clock that is behind', async () => {
+test('an expired rate limit does not return after a restart with a clock that is behind', async () => {
   await start(1).exchange.limit(block);
   pass(500);
   pass(block.ttlMs);
@@ -94,7 +94,7 @@ test('an expired limit does not return after a restart with a clock that is behi
   expect(start(1).limits.blocks(shop)).toBe(false);
 });
 
-test('a damaged file and a full disk do not keep a limit from working', async () => {
+test('a client rate limit still works if the file that stores it is damaged or the disk is full', async () => {
   files.set(1, '{"atUn');
   const { exchange, limits, host } = start(1);
   host.isDiskFull = true;
@@ -113,7 +113,7 @@ test.each([1, 3])('a rate limit holds for the whole cluster if the client uses %
   expect(admitted).toBeCloseTo(300, -1);
 });
 
-test('longer round trips raise the idle latency only while the node is not busy', () => {
+test('longer round trips to peers raise the baseline latency that admission control expects only while the node is not busy', () => {
   const { sharing, host } = start(1);
   start(2);
   pass(500);

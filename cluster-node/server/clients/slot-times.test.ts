@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Random } from '../../shared/basics/random.ts';
 import { type SlotApplyTime, SlotApplyTimes } from './slot-times.ts';
 
-test.for([1, 2, 3])("a slot's estimated apply time is never too early, and only a little late (seed %i)", (seed) => {
+test.for([1, 2, 3])('the estimate of when a log slot was applied is never early, and little late (seed %i)', (seed) => {
   const random = new Random(seed);
   const times = new SlotApplyTimes();
   const given: SlotApplyTime[] = [];

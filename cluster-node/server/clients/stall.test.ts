@@ -7,7 +7,7 @@ it.each([
   ['wwffww', '120034'],
   ['wwwcwwwcwwc', '12301233330'],
   ['wwwcwwwc....', '123012333300'],
-])('the history %s (waiting, commit, follower, idle) gives the stall seconds %s', (story, wanted) => {
+])("a leader's states per second %s (waiting, commit, follower, idle) count as %s seconds stalled", (story, wanted) => {
   const stall = new CommitStallDetector();
   let decidedUpTo = 0;
   const seconds = story.split('').map((sign) => {

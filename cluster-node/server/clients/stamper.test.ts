@@ -63,20 +63,20 @@ test.for<[string, (number | null)[], number]>([
   ['its own is ahead, and it knows only one other', [HOUR, 0, null], 0],
   ['the others were read a little late', [0, -200, -300], 0],
   ['a majority is ahead', [0, HOUR, 2 * HOUR], HOUR],
-])('a stamp has the time that a majority of clocks has reached: %s', async ([, clocks, expectedMs]) => {
+])('a revision is dated by the time that a majority of clocks has reached: %s', async ([, clocks, expectedMs]) => {
   const { pass, errorMs } = leaderWith(clocks);
   await pass(5000);
   expect(errorMs()).toBe(expectedMs);
 });
 
-test("a node's clock counts as unchecked until the node has read another clock", async () => {
+test("a node's clock counts as unchecked until the node has compared it with a peer's clock", async () => {
   const { stamper, pass } = leaderWith([HOUR, 0, null]);
   expect(stamper.isUnchecked).toBe(true);
   await pass(5000);
   expect([stamper.isUnchecked, leaderWith([0, null, null], false).stamper.isUnchecked]).toEqual([false, false]);
 });
 
-test("one late reading of the peers' clocks, or their absence, does not shift the stamps", async () => {
+test("one late reading of the peers' clocks, or their absence, does not shift the timestamps of revisions", async () => {
   const { node, pass, errorMs } = leaderWith([HOUR, 0, 0]);
   await pass(5000);
   node.wrongByMs = [HOUR, null, null];
@@ -87,20 +87,20 @@ test("one late reading of the peers' clocks, or their absence, does not shift th
   expect(errorMs()).toBe(0);
 });
 
-test('the leader gives a time to a revision that was written without a stamp', async () => {
+test('the leader gives a time to a revision that was written without a timestamp', async () => {
   const { machine, pass } = leaderWith([0, 0, 0]);
   machine.apply(1, encodeCommand({ request: { origin: 1, boot: 1, sequence: 1 }, acknowledgedBelow: 1 }, put));
   await pass(10_000);
   expect([machine.appliedUpTo, machine.revisionAt(NOON + 10_000)]).toEqual([2, { kind: 'known', revision: 2 }]);
 });
 
-test('with stamps disabled, a node stamps nothing but still sends its time to its peers', async () => {
+test('with revision timestamps disabled, a node dates no write but still sends its time to its peers', async () => {
   const { node, stamper, pass } = leaderWith([0, 0, 0], false);
   await pass(5000);
   expect([stamper.stamp(), node.told]).toEqual([undefined, [2, 3]]);
 });
 
-test('future stamps are set back ten minutes after a majority of wrong clocks was corrected', async () => {
+test('revision timestamps that lie in the future are set back ten minutes after a majority of wrong clocks was corrected', async () => {
   const { node, machine, propose, pass } = leaderWith([HOUR, HOUR, HOUR]);
   await pass(5000);
   await propose(put);
@@ -111,7 +111,7 @@ test('future stamps are set back ten minutes after a majority of wrong clocks wa
   expect(machine.stamps.of(2)?.atUnixMs).toBeLessThanOrEqual(NOON + node.nowMs);
 });
 
-test('no stamp is set back for a clock that no majority agrees with', async () => {
+test('no revision timestamp is set back because of a clock that no majority agrees with', async () => {
   const { node, machine, propose, pass } = leaderWith([0, 0, null]);
   await pass(5000);
   await propose(put);

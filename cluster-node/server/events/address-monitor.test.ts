@@ -12,14 +12,14 @@ function alarmsAfter(polls: readonly (boolean | null)[]): boolean[] {
   });
 }
 
-it("an alarm is raised while the host lacks the node's address, and is unchanged while that is unknown", () => {
+it("an alarm is raised while the host's interfaces lack the node's IP address, and stays as it is while that cannot be determined", () => {
   expect(alarmsAfter([true, null, false, null, true])).toEqual([false, false, true, true, false]);
 });
 
-it('no alarm is raised for an address that the host never had', () => {
+it("no missing-address alarm is raised for a node's IP address that its host never had", () => {
   expect(alarmsAfter([false, false])).toEqual([false, false]);
 });
 
-it('the host has its loopback address but not a foreign one, and the answer for a name is unknown', async () => {
+it('the check whether the host has an IP address says yes for loopback, no for a foreign address, and unknown for a host name', async () => {
   expect(await Promise.all(['127.0.0.1', '203.0.113.77', 'db1'].map(hostHasAddress))).toEqual([true, false, null]);
 });

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { RecorderSampleCounters } from '../../monitoring/recorder/tally.ts';
 import { NodeEventLog } from './event-log.ts';
 
-test("a peer's repeated error is logged only 20 times, and other events are still logged", () => {
+test("a node's event log records a peer's repeated error only 20 times, and still records other events", () => {
   const lines: string[] = [];
   const eventLog = new NodeEventLog({
     logger: pino({}, { write: (line: string) => void lines.push(line) }),
@@ -17,7 +17,7 @@ test("a peer's repeated error is logged only 20 times, and other events are stil
   expect(eventLog.after(0).at(-1)?.text).toBe('sees node-3 as leader under ballot 1.3');
 });
 
-test('the event of a leader that steps down after a stall records the delay, before and after a tick', () => {
+test('the logged event of a leader that steps down after a process stall says how long the stall was, before and after the next timer tick', () => {
   const tally = new RecorderSampleCounters();
   const eventLog = new NodeEventLog({
     logger: pino({ level: 'silent' }),

@@ -18,7 +18,7 @@ async function violationsOf(work: () => Promise<unknown>): Promise<string[]> {
   return invariants;
 }
 
-test('a read index is closed to further reads before the core takes it, and not when it is answered', async () => {
+test('further reads stop sharing a read index request just before the Paxos core starts on it, not when it is answered', async () => {
   const reported: string[] = [];
   const { loop, inputs } = scripted([[], [], [{ kind: 'readReady', request: request(1), readSlot: 7 }]], {
     onReadTaken: () => reported.push(`taken after ${inputs.length} inputs`),
@@ -33,7 +33,7 @@ test('a read index is closed to further reads before the core takes it, and not 
   expect(reported).toEqual(['taken after 1 inputs', 'read 1 waits for 7']);
 });
 
-test("a reservation's value is built when its slot is offered, and fills it in the same iteration", async () => {
+test('the value for a reserved log slot is built when the Paxos core offers the slot, and is proposed in the same event loop iteration', async () => {
   const offer = (sequence: number): PaxosCoreEffect => ({ kind: 'slotReserved', request: request(sequence), slot: 8 });
   const { loop, inputs, done } = scripted([[], [], [deliver(7)], [offer(2)]]);
   for (const sequence of [1, 2])
@@ -54,13 +54,13 @@ test("a reservation's value is built when its slot is offered, and fills it in t
 test.for<[string, PaxosCoreEffect]>([
   ['filled', { kind: 'slotReserved', request: request(1), slot: 7 }],
   ['refused', { kind: 'refuse', request: request(1), reason: 'noLeader' }],
-])('offering another slot to a reservation that was %s violates an invariant', async ([, first]) => {
+])('offering a second log slot to a write whose slot reservation was %s violates an invariant', async ([, first]) => {
   const { loop } = scripted([[first, { kind: 'slotReserved', request: request(1), slot: 8 }]]);
   loop.reserve(request(1), () => Uint8Array.of(1));
   expect(await violationsOf(turn)).toEqual(['a reservation is offered one slot']);
 });
 
-test('a slot offered at a tick is filled in the same loop iteration, before its client can leave', async () => {
+test('a reserved log slot that is offered at a timer tick is filled in the same event loop iteration, before its client can disconnect', async () => {
   const { loop, inputs } = scripted([[], [{ kind: 'slotReserved', request: request(1), slot: 8 }]]);
   loop.reserve(request(1), () => Uint8Array.of(1));
   loop.submit({ kind: 'tick' });
@@ -68,7 +68,7 @@ test('a slot offered at a tick is filled in the same loop iteration, before its 
   expect(inputs.map(({ kind }) => kind)).toEqual(['reserve', 'tick', 'fill']);
 });
 
-test('an abandoned request is passed to the core once, and not after a stop', async () => {
+test('the Paxos core is told once that a request is abandoned, and not after the node has stopped', async () => {
   const { loop, inputs } = scripted([]);
   const abandon = (sequence: number) => ({ kind: 'abandon', request: request(sequence) }) as const;
   for (const input of [abandon(1), link]) {
@@ -81,7 +81,7 @@ test('an abandoned request is passed to the core once, and not after a stop', as
   expect(inputs).toEqual([abandon(1), link]);
 });
 
-test('the loop reports a refused request differently from one whose outcome is unknown', async () => {
+test('the loop that drives the Paxos core reports a refused request differently from one whose outcome is unknown', async () => {
   const reported: string[] = [];
   const effects: PaxosCoreEffect[] = [
     { kind: 'refuse', request: request(1), reason: 'busy' },
@@ -98,7 +98,7 @@ test('the loop reports a refused request differently from one whose outcome is u
   expect(reported).toEqual(['1 busy', '2 lost', 'fetch 40 from 3']);
 });
 
-test('a long entry is applied once, and its result is reported only when it is finished', async () => {
+test('a log entry that takes several steps to apply is applied once, and its result is reported only when it is finished', async () => {
   const result = { request: request(1) } as AppliedEntry;
   const steps = ['unfinished' as const, 'unfinished' as const, result, null];
   const reported: unknown[] = [];
@@ -114,7 +114,7 @@ test('a long entry is applied once, and its result is reported only when it is f
   expect(done).toEqual(['applied 2']);
 });
 
-test('the core and waiting reads are notified only of slots that are completely applied', async () => {
+test('the Paxos core and waiting reads are notified only of slots that are completely applied', async () => {
   let nowMs = 0;
   const { loop, inputs, done } = scripted([[deliver(7), deliver(8), deliver(9)]], {
     nowMs: () => (nowMs += 10),
@@ -126,7 +126,7 @@ test('the core and waiting reads are notified only of slots that are completely 
   expect(inputs.slice(1)).toEqual([7, 8, 9].map((upTo) => ({ kind: 'applied', upTo })));
 });
 
-test('a value that was corrupted in memory violates an invariant before it is applied', async () => {
+test('a decided value that was corrupted in memory violates an invariant before it is applied', async () => {
   const entry = { ...entryOf(7), value: Uint8Array.of(0) };
   const { loop } = scripted([[deliver(6), { kind: 'deliver', entry }]]);
   loop.submit(link);
@@ -134,7 +134,7 @@ test('a value that was corrupted in memory violates an invariant before it is ap
 });
 
 test.for(['in its turn', 'before a snapshot'])(
-  'a node that stops while it applies an entry %s applies and installs nothing more',
+  'a node that stops while it applies a log entry (%s) applies no further entry and installs no snapshot',
   async (when) => {
     const applied: number[] = [];
     const { loop, inputs, done } = scripted([[deliver(1), deliver(2)]], {
@@ -163,7 +163,7 @@ test('a snapshot is installed only after all decided entries are applied, howeve
   expect(done.slice(-2)).toEqual(['applied 3', 'install after 12 steps']);
 });
 
-test('a snapshot is installed only after the entries behind a long entry that has just ended', async () => {
+test('a snapshot is installed only after the decided entries that were queued behind a slow entry are applied too', async () => {
   let [nowMs, isLong] = [0, true];
   const event: PaxosCoreEffect = { kind: 'event', event: { kind: 'leaderChanged', leader: 2, ballot: 1026 } };
   const { loop, done } = scripted([[deliver(1), deliver(2)], [event]], {
@@ -180,7 +180,7 @@ test('a snapshot is installed only after the entries behind a long entry that ha
   expect(done.slice(-3)).toEqual(['applied 1', 'applied 2', 'install']);
 });
 
-test('a long entry whose last step stops the node is not applied again', async () => {
+test('a log entry that is applied in several steps is not applied again if its last step stops the node', async () => {
   let steps = 0;
   const { loop } = scripted([[deliver(1)]], { apply: () => (++steps === 1 ? 'unfinished' : (loop.stop(), null)) });
   loop.submit(link);
@@ -188,7 +188,7 @@ test('a long entry whose last step stops the node is not applied again', async (
   expect(steps).toBe(2);
 });
 
-test('each record is given to the log once, in order', async () => {
+test('each record that the Paxos core wants persisted is appended to the write-ahead log once, in order', async () => {
   const { loop, records } = scripted([[persist(1)], [persist(2), persist(3)]]);
   for (let iterations = 0; iterations < 3; iterations++) {
     loop.submit(link);
@@ -198,7 +198,7 @@ test('each record is given to the log once, in order', async () => {
   expect(records.map(({ sequence }) => sequence)).toEqual([1, 2, 3]);
 });
 
-test('a vote is sent once, and immediately if its record is already durable', async () => {
+test("an acceptor's vote is sent once, and immediately if it is already on disk", async () => {
   const { loop, done } = scripted([[send(2, 1)], [], [], [send(3, 2), send(4, 3)]], { log });
   for (const input of [link, { kind: 'durable', upTo: 2 }, { kind: 'durable', upTo: 1 }, link] as const) {
     loop.submit(input);

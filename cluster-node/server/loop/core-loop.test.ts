@@ -19,7 +19,7 @@ test('a message that reports a vote is sent only when the vote is on disk', asyn
   expect(done.at(-1)).toBe('send nack to 4');
 });
 
-test('the core holds a proposal back for a batch only if another proposal follows at once', async () => {
+test('the Paxos core holds a proposal back for a batch only if another proposal follows at once', async () => {
   const { loop, gathering } = scripted([]);
   const own = { kind: 'propose', request: { origin: 1, boot: 1, sequence: 1 }, value: Uint8Array.of(1) } as const;
   const forwarded: PaxosCoreInput = { kind: 'message', from: 2, message: { ...own, kind: 'forward', hops: 0 } };
@@ -28,7 +28,7 @@ test('the core holds a proposal back for a batch only if another proposal follow
   expect(gathering).toEqual([true, true, false, false, false]);
 });
 
-test('messages to peers are sent before the disk write starts', async () => {
+test("messages to peers that depend on no disk write are sent before the node's own disk write starts", async () => {
   const done: string[] = [];
   const { loop } = scripted([[send(2, 0), persist(1)]], {
     peers: { send: (to) => done.push(`send to ${to}`), flush: () => done.push('sent') },
@@ -39,7 +39,7 @@ test('messages to peers are sent before the disk write starts', async () => {
   expect(done).toEqual(['send to 2', 'sent', 'write']);
 });
 
-test('decided entries are applied after the next messages and the next disk write have started', async () => {
+test('decided entries are applied only after the next messages to peers are sent and the next disk write has started', async () => {
   const deliver = (slot: number): PaxosCoreEffect => ({ kind: 'deliver', entry: entryOf(slot) });
   const { loop, done, inputs } = scripted([[deliver(7), deliver(8), persist(1), send(2, 0)]]);
   loop.submit({ kind: 'link', member: 2, up: true });
@@ -48,7 +48,7 @@ test('decided entries are applied after the next messages and the next disk writ
   expect(inputs.at(-1)).toEqual({ kind: 'applied', upTo: 8 });
 });
 
-test('an event is reported only after all entries that were decided before it are applied', async () => {
+test('an event of the Paxos core, such as a leader change, is reported only after all entries decided before it are applied', async () => {
   const configuration = firstConfiguration([]);
   const event: PaxosCoreEffect = { kind: 'event', event: { kind: 'configurationChanged', configuration, slot: 7 } };
   const { loop, done } = scripted([[{ kind: 'deliver', entry: entryOf(7) }, event]], {
@@ -69,7 +69,7 @@ test('decided entries are applied before a snapshot replaces the state', async (
   expect(done).toEqual(['apply 7', 'applied 7', 'install 20']);
 });
 
-test('the loop awaits a disk write only if a message or a decision depends on it', async () => {
+test('a write to the Paxos log is marked as awaited only if a message to a peer or a decision depends on it', async () => {
   const awaited: boolean[] = [];
   let isAlone = false;
   const { loop } = scripted([[persist(1)], [persist(2), send(2, 2)], [persist(3)]], {
@@ -86,7 +86,7 @@ test('the loop awaits a disk write only if a message or a decision depends on it
   expect(awaited).toEqual([false, true, true]);
 });
 
-test('the records of one loop iteration share one disk write', async () => {
+test('the Paxos log records of one event loop iteration share one disk write', async () => {
   const { loop, done, records } = scripted([[persist(1)], [persist(2)], [persist(3)]]);
   for (let member = 1; member <= 3; member++) loop.submit({ kind: 'link', member, up: true });
   await turn();
@@ -94,7 +94,7 @@ test('the records of one loop iteration share one disk write', async () => {
   expect(done).toEqual(['flush']);
 });
 
-test('each processed tick is reported as a sign of life, and a stopped loop reports none', async () => {
+test('the loop that drives the Paxos core reports each processed timer tick as a sign of life, and none once it is stopped', async () => {
   let ticked = 0;
   const { loop } = scripted([], { onTicked: () => void ticked++ });
   loop.submit({ kind: 'tick' });
@@ -106,7 +106,7 @@ test('each processed tick is reported as a sign of life, and a stopped loop repo
   expect(ticked).toBe(1);
 });
 
-test('ticks in one loop iteration are merged, and processed after the other inputs', async () => {
+test('timer ticks in one event loop iteration reach the Paxos core as one, after the other inputs', async () => {
   const { loop, inputs } = scripted([]);
   loop.submit({ kind: 'tick' });
   loop.submit({ kind: 'tick' });
@@ -115,7 +115,7 @@ test('ticks in one loop iteration are merged, and processed after the other inpu
   expect(inputs.map(({ kind }) => kind)).toEqual(['link', 'tick']);
 });
 
-test('a decided record causes no disk write of its own, unless a message waits for it', async () => {
+test('the log record of how far slots are decided causes no disk write of its own, unless a message waits for it', async () => {
   const decided: PaxosCoreEffect = { kind: 'persist', sequence: 1, record: { kind: 'decided', upTo: 1 } };
   const { loop, done, records } = scripted([[decided], [send(2, 1)]]);
   loop.submit({ kind: 'tick' });
@@ -129,7 +129,7 @@ test('a decided record causes no disk write of its own, unless a message waits f
   loop.stop();
 });
 
-test('a decided record that is still unwritten when the node stops is given to the log', async () => {
+test('a still unwritten record of how far slots are decided is appended to the write-ahead log when the node stops', async () => {
   const decided: PaxosCoreEffect = { kind: 'persist', sequence: 1, record: { kind: 'decided', upTo: 1 } };
   const { loop, records } = scripted([[decided]]);
   loop.submit({ kind: 'tick' });
@@ -139,7 +139,7 @@ test('a decided record that is still unwritten when the node stops is given to t
   expect(records).toHaveLength(1);
 });
 
-test('delivered entries are applied in order, and reported to the core in the same iteration', async () => {
+test('decided entries are applied in order, and reported to the Paxos core as applied in the same event loop iteration', async () => {
   const deliver = (slot: number): PaxosCoreEffect => ({ kind: 'deliver', entry: entryOf(slot) });
   const { loop, done, inputs } = scripted([[deliver(1), deliver(2)]]);
   loop.submit({ kind: 'tick' });
@@ -148,7 +148,7 @@ test('delivered entries are applied in order, and reported to the core in the sa
   expect(inputs).toEqual([{ kind: 'tick' }, { kind: 'applied', upTo: 2 }]);
 });
 
-test('of repeated prepares and promises, only the highest ballot is held for each member and page', async () => {
+test('of repeated prepares and promises that wait for a disk sync, only the highest ballot is kept for each member and part of the promise', async () => {
   const vote = (ballot: number, page: number): PaxosCoreEffect => ({
     kind: 'send',
     to: 2,
@@ -175,7 +175,7 @@ test('of repeated prepares and promises, only the highest ballot is held for eac
   expect(left.sort()).toEqual(['prepare 3 to 2', 'prepare 3 to 3', 'promise 1025 to 2', 'promise 2049 to 2']);
 });
 
-test('an unreadable log is reported, and the peer that asked for entries gets none', async () => {
+test('a failure to read the Paxos log is reported, and the peer that asked for entries gets none', async () => {
   const readLog: PaxosCoreEffect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
   const readEntries = () => Promise.reject(new Error('damaged'));
   const { loop, done, inputs } = scripted([[readLog]], { log: { ...log, readEntries } });
@@ -186,7 +186,7 @@ test('an unreadable log is reported, and the peer that asked for entries gets no
   expect(inputs.at(-1)).toEqual({ kind: 'logRead', to: 2, fromSlot: 5, entries: [], snapshotSlot: 0 });
 });
 
-test('a damaged entry ends the node unless a snapshot has it', async () => {
+test('a damaged log entry that a peer asks for is fatal to the node, unless a snapshot covers its slot', async () => {
   let newest = 4;
   const readEntries = () => Promise.reject(new EntryDamagedError(5, 'log, offset 8'));
   const readLog: PaxosCoreEffect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
@@ -206,7 +206,7 @@ test('a damaged entry ends the node unless a snapshot has it', async () => {
   expect(inputs.at(-1)).toMatchObject({ kind: 'logRead', entries: [], snapshotSlot: 5 });
 });
 
-test("a peer gets the snapshot's slot only if the log cannot return the requested entry", async () => {
+test('a lagging peer is pointed to the snapshot only if the log cannot return the entry that it asks for', async () => {
   let entries = [entryOf(5)];
   const readEntries = () => Promise.resolve(entries);
   const readLog: PaxosCoreEffect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
@@ -224,7 +224,7 @@ test("a peer gets the snapshot's slot only if the log cannot return the requeste
   expect(inputs.at(-1)).toMatchObject({ kind: 'logRead', entries, snapshotSlot: 60 });
 });
 
-test('a member that is offered the snapshot gets no entries', async () => {
+test('a lagging member that is offered the snapshot gets no log entries with the offer', async () => {
   const readLog: PaxosCoreEffect = { kind: 'readLog', to: 2, fromSlot: 5, maxBytes: 100 };
   const { loop, inputs } = scripted([[readLog]], {
     log: { ...log, readEntries: () => Promise.resolve([entryOf(5)]) },
@@ -236,7 +236,7 @@ test('a member that is offered the snapshot gets no entries', async () => {
   expect(inputs.slice(1)).toEqual([{ kind: 'logRead', to: 2, fromSlot: 5, entries: [], snapshotSlot: 60 }]);
 });
 
-test('ticks and messages are handled during a long entry, but a new configuration waits for it', async () => {
+test('timer ticks and peer messages are handled while a slow log entry is being applied, but a membership change waits for it', async () => {
   const deliver = (slot: number): PaxosCoreEffect => ({ kind: 'deliver', entry: entryOf(slot) });
   const member = { memberSlot: 1, nodeId: 'n-test0001', name: 'a', address: 'a', peerPort: 1, clientPort: 2 };
   const configuration = firstConfiguration([member]);
@@ -281,7 +281,7 @@ test.for([
   { slots: 65_536, valueBytes: 1 },
   { slots: 64, valueBytes: 2 ** 20 },
 ])(
-  '$slots unapplied entries of $valueBytes bytes are a backlog, until one is applied',
+  '$slots decided but unapplied entries of $valueBytes bytes make the node count as backlogged, until one is applied',
   async ({ slots, valueBytes }) => {
     const value = new Uint8Array(valueBytes);
     const digest = crc32(value);
@@ -298,7 +298,7 @@ test.for([
   },
 );
 
-test('callers of a long entry resume before the next entry begins, and a stop finishes a begun entry', async () => {
+test('clients that wait for a slow log entry resume before the next entry is applied, and a stopping node finishes an entry that it has begun', async () => {
   const { loop, machine } = slowlyApplying([entryOf(1), entryOf(2)]);
   await turn();
   machine.endsUpTo = 1;
@@ -311,7 +311,7 @@ test('callers of a long entry resume before the next entry begins, and a stop fi
   expect(machine.isSettled).toBe(true);
 });
 
-test('a stopped loop takes no input and sends no deferred message', async () => {
+test('once stopped, the loop that drives the Paxos core takes no input and sends no message that was waiting for the disk', async () => {
   const { loop, done, inputs } = scripted([[persist(1), send(2, 1)]]);
   loop.submit({ kind: 'tick' });
   await turn();

@@ -66,7 +66,7 @@ describe('parsing smartctl output that was derived from its source code', () => 
   });
 });
 
-describe('drive discovery', () => {
+describe("the search for a host's drives and their SMART data", () => {
   const answers = (
     table: Readonly<Record<string, string>>,
     disks: { name: string; vendor: string; model: string }[],
@@ -189,7 +189,7 @@ describe('parsing a captured mdstat', () => {
   });
 });
 
-describe('reading a constructed /sys', () => {
+describe("reading a host's hardware from a constructed /sys", () => {
   const root = mkdtempSync(join(tmpdir(), 'sy-sys-'));
   afterAll(() => rmSync(root, { recursive: true }));
   const put = (path: string, text: string) => {
@@ -248,8 +248,8 @@ describe('reading a constructed /sys', () => {
   });
 });
 
-describe('a background reading', () => {
-  it('is offered until it has been delivered, and is repeated when its interval has passed', async () => {
+describe('a hardware reading that the host agent takes in the background', () => {
+  it('is offered for reporting until it has been delivered, and is taken again when its interval has passed', async () => {
     let now = 0;
     let reads = 0;
     const done = Promise.withResolvers<void>();

@@ -83,7 +83,7 @@ describe('parsing /proc captures of Linux 6.18', () => {
   });
 });
 
-describe('a missing figure is unknown, not zero,', () => {
+describe('a host metric that cannot be measured is unknown, not zero,', () => {
   it('without /proc', () => {
     expect(proc.parseCpuTimes('')).toBeNull();
     expect(proc.parseLoad1('')).toBeNull();
@@ -95,7 +95,7 @@ describe('a missing figure is unknown, not zero,', () => {
     expect(proc.parseDiskCounters('')).toEqual([]);
   });
 
-  it('in the first interval, and when counters have decreased', () => {
+  it("in the first sampling interval, and when the kernel's counters have decreased", () => {
     expect(rates.cpuBusyRatio(null, { busy: 1, total: 2 })).toBeNull();
     expect(rates.networkRates([], [{ name: 'eth0', received: 5, sent: 5 }], 1000).sendBytesPerSecond).toBeNull();
     const disk = proc.parseDiskCounters(capture('diskstats')).find(({ name }) => name === 'vda');

@@ -19,7 +19,7 @@ async function matchesOf(fault: KernelFault, own: Partial<LocalNodeEndpoints> = 
   return rules.map((rule) => rule.slice(GUARD.length).replace(/ goto.*/, ''));
 }
 
-it("packet rules match a peer's packets on both inbound and outbound connections", async () => {
+it("the firewall rules that inject network faults match a peer's packets on both inbound and outbound connections", async () => {
   expect(await matchesOf({ kind: 'dropPackets', links: [{ from: 2, to: 1 }] }, { listenPeer: '192.0.2.11' })).toEqual([
     'tcp dport 2380 ip saddr 192.0.2.2 ip daddr 192.0.2.11',
     'tcp dport 2380 ip saddr 192.0.2.22 ip daddr 192.0.2.11',
@@ -27,7 +27,7 @@ it("packet rules match a peer's packets on both inbound and outbound connections
   ]);
 });
 
-it('packet rules match clients only at the addresses on which the node listens for them', async () => {
+it('the firewall rules that inject network faults match clients only at the addresses on which the node listens for them', async () => {
   const both = cut('198.51.100.0/24', 'fd00::7');
   expect(await matchesOf(both, { clientAddress: 'fd00::1' })).toEqual([
     'tcp dport 2379 ip6 saddr fd00::7 ip6 daddr fd00::1',
@@ -37,10 +37,10 @@ it('packet rules match clients only at the addresses on which the node listens f
   expect(await matchesOf(both, { listenClient: '::' })).toHaveLength(4);
 });
 
-it('packet rules refuse a client address that is not a network', async () => {
+it('the firewall rules that inject network faults refuse a client address that is not a network', async () => {
   await expect(matchesOf(cut('192.0.2.7 accept'))).rejects.toMatchObject({ name: 'ZodError' });
 });
 
-it('packet rules treat an IPv4-mapped IPv6 address as IPv4', async () => {
+it('the firewall rules that inject network faults treat an IPv4-mapped IPv6 address as IPv4', async () => {
   expect(await resolveAddresses(['::ffff:192.0.2.7', '192.0.2.7', 'fd00::/64'])).toEqual(['192.0.2.7', 'fd00::/64']);
 });

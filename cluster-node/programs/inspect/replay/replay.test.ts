@@ -44,7 +44,7 @@ async function result() {
   return { keys, leases: [...machine.leases.all()].map(({ id }) => id) };
 }
 
-test("a replay to each revision gives the node's exact state then, even if it was compacted later", async () => {
+test("replaying the archived log up to any revision gives the node's exact state at that revision, even if it was compacted later", async () => {
   const had = new Map([[2, encodeSnapshot(log.machine, null)]]);
   const segments: StoreFile[] = [];
   for (let count = 1; count <= 12; count++) {
@@ -62,7 +62,7 @@ test("a replay to each revision gives the node's exact state then, even if it wa
   expect(await replayed(segments, { kind: 'latest' })).toMatchObject({ revision: 14, pieces: 2 });
 });
 
-test('a replay can stop at a revision between the leases of one expiry', async () => {
+test('replaying the archived log can stop at a revision in the middle of one entry that expires several leases', async () => {
   for (const id of [1n, 2n, 3n, 4n, 5n]) grant(id, 2000);
   for (const id of [1n, 3n, 4n, 5n]) log.put({ key: `of-${id}`, lease: id }, 2000);
   const ends = [...log.machine.leases.all()].map(({ id, renewedAt }) => ({ id, renewedAt }));
@@ -80,7 +80,7 @@ test('a replay can stop at a revision between the leases of one expiry', async (
   }
 });
 
-test('a replay to a time stops at the last revision not after it, with the leases of that time', async () => {
+test('replaying the archived log up to a time stops at the last revision not after it, with the leases of that time', async () => {
   log.put({ key: 'a' }, 2000);
   grant(1n, 2500);
   grant(2n, 3010);
@@ -103,7 +103,7 @@ test('a replay to a time stops at the last revision not after it, with the lease
   expect(await replayed(segments, time(999))).toEqual({ kind: 'snapshotTooLate' });
 });
 
-test('a replay to a time uses the corrected times after future stamps were set back', async () => {
+test('replaying the archived log up to a time uses the corrected timestamps of revisions that a wrong clock had dated in the future', async () => {
   log.put({ key: 'stamped in the future' }, 9e9);
   const segments = [log.piece(2000)];
   log.execute({ kind: 'clock', request: { wrongUnixMs: 9e9 } }, 3000);
@@ -114,7 +114,7 @@ test('a replay to a time uses the corrected times after future stamps were set b
   expect(await replayed(segments, time(2500))).toMatchObject({ revision: 2 });
 });
 
-test('a replay to a time among revisions without stamps is refused', async () => {
+test('replaying the archived log up to a time is refused if the revisions around that time have no timestamps', async () => {
   log.put({ key: 'a' }, null);
   log.put({ key: 'b' }, 3000);
   const segments = [log.piece(5000)];
@@ -123,7 +123,7 @@ test('a replay to a time among revisions without stamps is refused', async () =>
   expect(await replayed(segments, revision(3))).toMatchObject({ revision: 3, revisionAtUnixMs: null });
 });
 
-test('a replay refuses a segment of another log by its checksum, even if the target is inside it', async () => {
+test('replaying the archived log refuses a segment of another log by its checksum, even if the target revision is inside it', async () => {
   const other = new RecordedLog();
   other.put({ key: 'first', value: 'other' }, 1000);
   other.piece(1000);
@@ -134,7 +134,7 @@ test('a replay refuses a segment of another log by its checksum, even if the tar
   });
 });
 
-test('a replay decrypts segments with the key, and names the segment that it cannot read', async () => {
+test('replaying the archived log decrypts its segments with the key, and names the segment that it cannot read', async () => {
   const [identity, wrong] = [await generateX25519Identity(), await generateX25519Identity()];
   const encrypter = new Encrypter();
   encrypter.addRecipient(await identityToRecipient(identity));
@@ -155,7 +155,7 @@ test('a replay decrypts segments with the key, and names the segment that it can
     });
 });
 
-test('an encrypted segment of several chunks is refused if it is truncated, changed or extended', async () => {
+test('an encrypted log archive segment of several chunks is refused if it is truncated, changed or extended', async () => {
   const [identity, encrypter] = [await generateX25519Identity(), new Encrypter()];
   encrypter.addRecipient(await identityToRecipient(identity));
   log.put({ key: 'large', value: 'x'.repeat(150_000) }, 2000);

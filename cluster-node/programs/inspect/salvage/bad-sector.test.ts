@@ -56,12 +56,12 @@ function openWithBadSector(code: string) {
   return openSalvagedLog({ dataDir, stateDir: null });
 }
 
-test('a bad sector loses only the log value in it during a salvage', () => {
+test('a disaster recovery that reads a log with a bad disk sector loses only the value in that sector', () => {
   const log = openWithBadSector('EIO');
   const digests = SLOTS.map((slot) => log.entry(slot)?.digest ?? null);
   expect(digests).toEqual([crc32(valueOf(1)), null, crc32(valueOf(3))]);
 });
 
-test('a permission error fails a salvage, and does not count as lost data', () => {
+test("a permission error while a disaster recovery reads a node's log fails the read, and does not count as lost data", () => {
   expect(() => openWithBadSector('EACCES')).toThrow('cannot read');
 });

@@ -75,7 +75,7 @@ async function writeSnapshot(slot: number, valueOf = put): Promise<string> {
   return join(source.dataDir, (await surveyDisk(source)).snapshot?.file ?? '');
 }
 
-test('a salvage survey distinguishes chosen values from values that are only accepted', async () => {
+test('the disk scan before a disaster recovery distinguishes chosen values from values that are only accepted', async () => {
   const survey = await surveyDisk(source);
   expect(survey).toMatchObject({ ...held, generationId: 'c-test0001', isWhole: true, troubles: [], snapshot: null });
   expect(survey.shown.map(({ slot, value }) => [slot, value.kind])).toEqual([
@@ -84,7 +84,7 @@ test('a salvage survey distinguishes chosen values from values that are only acc
   ]);
 });
 
-test('a survey lists the barriers of the log and of the snapshot', async () => {
+test("the disk scan before a disaster recovery lists the slot and ballot of each new leader's first entry, from the log and the snapshot", async () => {
   const barrier = (ballot: number) => encodeBarrier({ generationKey: generationKeyOf('c-test0001'), ballot });
   const { storage, write } = await open(source.dataDir);
   await write({
@@ -99,13 +99,13 @@ test('a survey lists the barriers of the log and of the snapshot', async () => {
   ]);
 });
 
-test('a survey reads a log without its superblock and sync mark, and reports it as incomplete', async () => {
+test('the disk scan before a disaster recovery reads a log without its superblock and last synced position, and reports it as incomplete', async () => {
   for (const file of ['superblock', SYNC_MARK_FILE]) rmSync(join(source.dataDir, file));
   expect(await surveyDisk(source)).toMatchObject({ ...held, generationId: null, isWhole: false });
   expect(await surveyDisk({ ...source, stateDir: null })).toMatchObject({ chosenUpTo: 0, chosen: [], accepted: [] });
 });
 
-test('a survey reports a damaged value, and the chosen values after it stay chosen', async () => {
+test('the disk scan before a disaster recovery reports a damaged value, and the chosen values after it stay chosen', async () => {
   flip(segmentPaths(source.dataDir)[0] ?? '', 'value-2');
   expect(await surveyDisk(source)).toMatchObject({
     ...held,
@@ -118,7 +118,7 @@ test('a survey reports a damaged value, and the chosen values after it stay chos
   });
 });
 
-test('a survey reports and skips a damaged snapshot', async () => {
+test('the disk scan before a disaster recovery reports and skips a damaged snapshot', async () => {
   const path = await writeSnapshot(2);
   expect(await surveyDisk(source)).toMatchObject({ snapshot: { slot: 2 }, chosen: [{ from: 3, upTo: 4 }] });
   flip(path, 'value-1');
@@ -129,7 +129,7 @@ test('a survey reports and skips a damaged snapshot', async () => {
   });
 });
 
-test('a salvage builds one state from a snapshot and several streams, and fails on a bad or lost value', async () => {
+test('a disaster recovery builds one state from a snapshot and the logs of several nodes, and fails on a bad or lost value', async () => {
   const snapshot = await writeSnapshot(2);
   const entries = [
     [3, 5],
@@ -162,7 +162,7 @@ test('a salvage builds one state from a snapshot and several streams, and fails 
   await expect(buildSalvagedSnapshotFile(order)).rejects.toThrow('the value of slot 7 is damaged');
 });
 
-test('a survey reports the incarnation of this disk and those known of the peers', async () => {
+test("the disk scan before a disaster recovery reports the random ID of the node's data, and the IDs that it knew of its peers' data", async () => {
   const peerMarks = { 2: { incarnation: 'b', syncedUpTo: 9 } };
   writeFileSync(join(source.dataDir, PEER_DISKS_FILE), encodePeerDisks(peerMarks));
   const survey = await surveyDisk(source);
@@ -171,7 +171,7 @@ test('a survey reports the incarnation of this disk and those known of the peers
   expect(survey.mark?.syncedUpTo).toBeGreaterThanOrEqual(7);
 });
 
-test('a survey reports the log differences that the node had recorded', async () => {
+test("the disk scan before a disaster recovery reports where the node had found its log to differ from its peers' logs", async () => {
   expect((await surveyDisk(source)).differsAt).toBeUndefined();
   const notes = new LogComparisonFiles(source.dataDir, { warn: () => undefined });
   notes.saveOddAt(3);
@@ -180,12 +180,12 @@ test('a survey reports the log differences that the node had recorded', async ()
   expect(await surveyDisk(source)).toMatchObject({ differsAt: 3, differsFrom: [2], troubles: [] });
 });
 
-test('an empty salvaged seed is at slot 1, so that a node that joins later must fetch it', async () => {
+test('the snapshot that a disaster recovery builds from empty logs starts at slot 1, so that a node that joins later must fetch it', async () => {
   const order = { snapshot: null, entries: [], empty: [], upTo: 0, to: join(root, 'built') };
   expect(await buildSalvagedSnapshotFile(order)).toMatchObject({ slot: 1, keys: 0, revision: 1 });
 });
 
-test('a backup of slot 0 is installed, and salvaged, as a seed of slot 1', async () => {
+test('a backup taken at slot 0 becomes a snapshot at slot 1, both in a restore and in a disaster recovery', async () => {
   const path = join(root, 'seed');
   const encoder = new SnapshotEncoder({ clusterId: '', slot: 0, configuration: new Uint8Array(0) });
   const blocks = [encoder.start()];

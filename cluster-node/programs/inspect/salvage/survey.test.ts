@@ -30,16 +30,16 @@ function timesOf(samples: readonly Partial<UntimedSample>[], { generation = 1, c
 
 const proved = { generation: 1, decidedUpTo: 5, caughtUpAtUnixMs: START };
 
-test('following a leader does not prove that a node was caught up, in this or an earlier release', async () => {
+test('a disaster recovery does not take a record that a node followed a leader as proof that it had all writes, in this or an earlier release', async () => {
   expect(await timesOf([proved, { generation: 1, decidedUpTo: 9 }])).toEqual([{ atUnixMs: START, decidedUpTo: 5 }]);
   expect(await timesOf([{ decidedUpTo: 5 }, { decidedUpTo: 9 }])).toEqual([]);
 });
 
-test('the time at which a node was caught up ignores the slots of another generation', async () => {
+test("when a disaster recovery dates a node's data, it ignores records from before the cluster's last restore or recovery", async () => {
   expect(await timesOf([proved], { generation: 2 })).toEqual([]);
 });
 
-test('a clock step never moves the time at which a node was caught up later', async () => {
+test("a step of the wall clock never makes a disaster recovery date a node's data as newer than it is", async () => {
   expect(await timesOf([proved], { clockStepMs: 91_000 })).toMatchObject([{ atUnixMs: START }]);
   expect(await timesOf([proved], { clockStepMs: -91_000 })).toMatchObject([{ atUnixMs: START - 91_000 }]);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { BudgetWithReserve, ByteBudget } from './byte-budget.ts';
 
-test('an account gets its reserved bytes although others have used up the shared budget', () => {
+test('a memory budget with its own reserve can take the reserved bytes although others have used up the shared budget', () => {
   const shared = new ByteBudget(100);
   const budget = new BudgetWithReserve(20, shared);
   shared.take(100);
@@ -9,7 +9,7 @@ test('an account gets its reserved bytes although others have used up the shared
   expect(budget.isScarce).toBe(true);
 });
 
-test('only the bytes beyond the reserve are taken from the shared budget, and they are returned first', () => {
+test('a memory budget takes only the bytes beyond its own reserve from the shared budget, and returns those first', () => {
   const shared = new ByteBudget(100);
   const budget = new BudgetWithReserve(20, shared);
   const ratios = [15, 30, 25, -10, -55, -5].map((bytes) => {

@@ -6,7 +6,7 @@ function fill(budget: FairByteBudget): number {
   return budget.held;
 }
 
-test('a client that is alone gets all but the reserve, which another application can use', () => {
+test("a client that is alone gets all of the node's memory budget except a reserve, which another application can use", () => {
   const whole = new FairByteBudget(8000, 7);
   const [leaky, tidy] = [whole.part().part(), whole.part().part()];
   expect(fill(leaky)).toBe(7001);
@@ -16,7 +16,7 @@ test('a client that is alone gets all but the reserve, which another application
   expect(fill(tidy)).toBe(7001);
 });
 
-test('a light client is served beside a leak with its name, but further addresses cannot take the whole reserve', () => {
+test('a light client gets memory although another with its name leaks it, but more addresses of that name cannot take the whole reserve', () => {
   const whole = new FairByteBudget(8000, 7);
   const application = whole.part();
   fill(application.part());

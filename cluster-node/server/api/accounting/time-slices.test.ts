@@ -31,7 +31,7 @@ function pass(ms: number): void {
   vi.advanceTimersByTime(ms);
 }
 
-test('a short task runs at once', () => {
+test('the time-slice scheduler for messages of client streams runs a short task at once', () => {
   const slices = new TimeSliceQueue(new TaskThrottle());
   for (let count = 0; count < 9; count++) {
     const little = task(1, 0.1);
@@ -42,7 +42,7 @@ test('a short task runs at once', () => {
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test('endless tasks use about a third of the time, and do not starve a short one', () => {
+test("client streams that send endlessly get about a third of the node's time, and do not starve a stream with little work", () => {
   const slices = new TimeSliceQueue(new TaskThrottle());
   const endless = [task(Infinity, 0.01), task(Infinity, 0.01)];
   for (const one of endless) slices.schedule(one);
@@ -57,7 +57,7 @@ test('endless tasks use about a third of the time, and do not starve a short one
   expect(busyMs.reduce((sum, ms) => sum + ms) / nowMs).toBeLessThan(0.35);
 });
 
-test('a client with many streams gets no more time slices than a client with one', () => {
+test('a client with many gRPC streams gets no more processing time than a client with one', () => {
   const clients = new TimeSliceQueue(new TaskThrottle());
   const [many, one] = [new TimeSliceQueue(clients), new TimeSliceQueue(clients)];
   for (let count = 0; count < 100; count++) many.schedule(task(Infinity, 0.01));
@@ -70,7 +70,7 @@ test('a client with many streams gets no more time slices than a client with one
   expect(little.processed).toBe(1);
 });
 
-test('the pause after a stalled task is at most 20 ms', () => {
+test('the processing of client streams pauses for at most 20 ms after a task that stalled', () => {
   const slices = new TimeSliceQueue(new TaskThrottle());
   slices.schedule(task(1, 30_000));
   const next = task(1, 0.01);
@@ -80,7 +80,7 @@ test('the pause after a stalled task is at most 20 ms', () => {
   expect(next.processed).toBe(1);
 });
 
-test('a deleted task does not run again', () => {
+test('a task that is removed from the time-slice scheduler for client streams does not run again', () => {
   const slices = new TimeSliceQueue(new TaskThrottle());
   const one = task(Infinity, 0.01);
   slices.schedule(one);
@@ -90,7 +90,7 @@ test('a deleted task does not run again', () => {
   expect(one.processed).toBe(processed);
 });
 
-test('short messages cause a pause only if many arrive in one event loop iteration', () => {
+test('the processing of client streams pauses for short messages only if many arrive in one event loop iteration', () => {
   const slices = new TimeSliceQueue(new TaskThrottle());
   const runsAtOnce = () => {
     const one = task(1, 0.25);
@@ -101,7 +101,7 @@ test('short messages cause a pause only if many arrive in one event loop iterati
   expect(Array.from({ length: 5 }, runsAtOnce)).toEqual([true, true, true, true, false]);
 });
 
-test('messages keep their share of the time while other work makes the event loop slow', () => {
+test('messages of client streams keep their share of the processing time while other work makes the event loop slow', () => {
   const endless = task(Infinity, 0.125);
   new TimeSliceQueue(new TaskThrottle()).schedule(endless);
   for (let count = 0; count < 100; count++) {

@@ -22,7 +22,7 @@ function renewalsOnHeldLog(backend: object = {}) {
   };
 }
 
-test('renewals that arrive during a proposal share the next, which starts as soon as that is decided', async () => {
+test('lease renewals that arrive during a Paxos proposal share the next one, which starts as soon as the first is decided', async () => {
   const { proposed, decide, renewals } = renewalsOnHeldLog();
   const answers = [1n, 2n, 3n, 2n].map((id) => renewals.renew(id));
   await vi.advanceTimersByTimeAsync(0);
@@ -34,7 +34,7 @@ test('renewals that arrive during a proposal share the next, which starts as soo
   expect((await Promise.all(answers)).map(({ seconds }) => seconds)).toEqual([10, 10, 20, 10]);
 });
 
-test('a lost proposal delays the next by only 100 ms', async () => {
+test('a lost proposal of lease renewals delays the next batch of renewals by only 100 ms', async () => {
   const { proposed, renewals } = renewalsOnHeldLog();
   for (const id of [1n, 2n]) void renewals.renew(id);
   await vi.advanceTimersByTimeAsync(100);
@@ -60,7 +60,7 @@ test.each([
   expect(proposed).toEqual(seconds === null ? [] : [[1n]]);
 });
 
-test.for([0, 100])('a renewal is not answered by a proposal that began %i ms before it', async (agoMs) => {
+test.for([0, 100])('a lease renewal is not answered by a proposal that began %i ms before it', async (agoMs) => {
   const { proposed, decide, renewals } = renewalsOnHeldLog();
   const answered: string[] = [];
   void renewals.renew(1n).then(() => answered.push('first'));
@@ -74,7 +74,7 @@ test.for([0, 100])('a renewal is not answered by a proposal that began %i ms bef
   expect(answered).toEqual(['first', 'second']);
 });
 
-test('a renewal whose proposal fails is not acknowledged, and does not delay later renewals', async () => {
+test('a lease renewal whose proposal fails is not acknowledged, and does not delay later renewals', async () => {
   const response = { header: { revision: 5n }, seconds: [null] };
   const propose = vi.fn().mockRejectedValueOnce(new Error('no leader'));
   propose.mockResolvedValueOnce({ kind: 'error', response }).mockResolvedValue({ kind: 'leaseRenew', response });
@@ -84,7 +84,7 @@ test('a renewal whose proposal fails is not acknowledged, and does not delay lat
   expect(await renewals.renew(1n)).toEqual({ seconds: null, revision: 5n });
 });
 
-test('a full batch is proposed at once', async () => {
+test('a full batch of lease renewals is proposed at once', async () => {
   const { proposed, renewals } = renewalsOnHeldLog();
   for (let id = 1n; id <= 10_002n; id++) void renewals.renew(id);
   await vi.advanceTimersByTimeAsync(0);

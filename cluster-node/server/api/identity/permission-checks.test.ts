@@ -56,7 +56,7 @@ test.for([
   ['frozen', 'has frozen'],
   ['replaced', 'has frozen'],
   ['freezing', 'has frozen'],
-] as const)('a %s cluster counts a client as turned away, but not a console or a standby', async ([state, why]) => {
+] as const)('a %s cluster counts refused clients in its metrics, but no console or standby', async ([state, why]) => {
   const { answered, counted } = clusterThatIs(state);
   await answered(RANGE, READ, false);
   await answered(RANGE, READ, true);
@@ -65,20 +65,20 @@ test.for([
 });
 
 test.for(['replaced', 'freezing', 'standby'] as const)(
-  "the standby's header shows no keys of a cluster that is %s, not even to root",
+  "the header that marks a standby cluster's requests gives no access to the keys of a cluster that is %s, not even to root",
   async (state) => {
     for (const hasLogins of [true, false])
       expect(await clusterThatIs(state, { hasLogins }).answered(RANGE, READ)).toEqual([CONSOLE_USER]);
   },
 );
 
-test("a standby with root's login can copy the last writes during its promotion", async () => {
+test('a standby cluster that logs in as root can read the last writes of the closed primary cluster during its promotion', async () => {
   const { answered } = clusterThatIs('frozen');
   expect(await answered(RANGE, READ)).toEqual(['root', CONSOLE_USER]);
   expect(await answered(RANGE, READ, false)).toEqual([CONSOLE_USER]);
 });
 
-test('a successor can connect to its former source again', async () => {
+test('a promoted standby cluster can still log in to the primary cluster that it replaced, and ask for its revision', async () => {
   const { answered } = clusterThatIs('replaced');
   expect([await answered(LOG_IN, READ), await answered(RANGE, REVISION_REQUEST)]).toEqual([NAMES, NAMES]);
   expect(await answered(RANGE, REVISION_REQUEST, false)).toEqual([CONSOLE_USER]);
@@ -89,7 +89,7 @@ test.for([
   [{ standby: 7, attempt: AFTER_PROMOTION }, false, ['root', CONSOLE_USER]],
   [{ standby: 7, attempt: AFTER_PROMOTION }, true, [CONSOLE_USER]],
   [DETACHED_FREEZE, false, [CONSOLE_USER]],
-] as const)('the freeze %o (thawing: %s) may be changed only by %o', ([freeze, thaws, names]) => {
+] as const)('the block on clients for a failover, %o, can be changed (lifted: %s) by %o', ([freeze, thaws, names]) => {
   const { callerOf } = clusterThatIs('frozen');
   expect(NAMES.filter((name) => callerOf(name).mayChangeFreeze(freeze, { thaws }))).toEqual(names);
 });

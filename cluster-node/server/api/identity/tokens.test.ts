@@ -48,7 +48,7 @@ beforeEach(() => {
   );
 });
 
-test('every node of the cluster accepts a token, and another cluster refuses it', async () => {
+test('every node of the cluster accepts an auth token, and another cluster refuses it', async () => {
   const token = await startNode().tokens.issue('ann', 'first');
   expect(startNode().callerWith(token).user()).toBe('ann');
   expect(startNode().callerWith(token).denial(rootOnly)).toBe(authErrors.permissionDenied);
@@ -66,7 +66,7 @@ test.for<[string, AdminChange[]]>([
     ],
   ],
   ['a time without authentication', [{ verb: 'auth disable' }, { verb: 'auth enable' }]],
-])('a token does not outlive %s', async ([, changes]) => {
+])('an auth token is invalid after %s', async ([, changes]) => {
   const node = startNode();
   const token = await node.tokens.issue('ann', 'first');
   const stream = node.callerWith(token);
@@ -78,7 +78,7 @@ test.for<[string, AdminChange[]]>([
   expect([node.accepts(token), startNode().accepts(token)]).toEqual([false, false]);
 });
 
-test('a token in which any part was changed is refused', async () => {
+test('an auth token in which any part was changed is refused', async () => {
   const node = startNode();
   const parts = (await node.tokens.issue('ann', 'first')).split('.');
   nowUnixMs += 1;
@@ -88,7 +88,7 @@ test('a token in which any part was changed is refused', async () => {
   expect(node.accepts(parts.join('.'))).toBe(true);
 });
 
-test('a token lasts a day, then as long as it is used every five minutes, or its stream is open', async () => {
+test('an auth token lasts a day, then as long as it is used every five minutes, or its stream is open', async () => {
   const node = startNode();
   const token = await node.tokens.issue('ann', 'first');
   const stream = node.callerWith(token);
@@ -102,7 +102,7 @@ test('a token lasts a day, then as long as it is used every five minutes, or its
   expect(stream.user()).toBe('ann');
 });
 
-test('logins share one write, and a token names the slot that a node must have applied to verify it', async () => {
+test('logins at one node share one log write, and an auth token names the slot that a node must have applied to verify it', async () => {
   const { tokens } = startNode();
   const issued = await Promise.all([tokens.issue('ann', 'first'), tokens.issue('root', 'first')]);
   issued.push(await tokens.issue('ann', 'first'));
@@ -119,7 +119,7 @@ function succeed(clusterId: string): void {
   machine.admin.restore({ auth: { ...auth, signers: inherited }, alarms: [], places: [] });
 }
 
-test("a successor accepts its source's token without waiting for the token's slot, and so does its own successor", async () => {
+test("a promoted standby cluster accepts the old primary's auth tokens without waiting for their log slot, and so does a standby promoted after it", async () => {
   const first = await startNode('c-00000001').tokens.issue('ann', 'first');
   succeed('c-00000001');
   const successor = startNode('c-00000002');
@@ -133,7 +133,7 @@ test.for<[string, AdminChange[]]>([
   ['a new password', [{ verb: 'user passwd', user: 'ann', passwordHash: 'second' }]],
   ['the deletion of its user', [{ verb: 'user delete', user: 'ann' }]],
   ['a time without authentication', [{ verb: 'auth disable' }, { verb: 'auth enable' }]],
-])("a successor refuses its source's token after %s", async ([, changes]) => {
+])("a promoted standby cluster refuses the old primary's auth token after %s", async ([, changes]) => {
   const token = await startNode('c-00000001').tokens.issue('ann', 'first');
   succeed('c-00000001');
   const successor = startNode('c-00000002');

@@ -51,19 +51,19 @@ test.each([
   ['another application', () => client('noisy')],
   ['another address with its name', () => client('quiet', '10.0.0.2')],
   ['an application at a thousand addresses', (at: number) => client('noisy', String(at))],
-])('a quiet client overtakes a backlog of 100 ms from %s, and the server stays busy', (_, noisy) => {
+])("a quiet client's request overtakes 100 ms of requests queued by %s, and the server stays busy", (_, noisy) => {
   const { served, slowestMs } = simulate([...many(1000, noisy), quiet]);
   expect(slowestMs(quiet)).toBeGreaterThan(0);
   expect(slowestMs(quiet)).toBeLessThan(12);
   expect(served).toHaveLength(10_000);
 });
 
-test('two heavy clients get equal shares, however many requests they send at once', () => {
+test('the concurrency limiter gives two heavy clients equal shares, however many requests they send at once', () => {
   const { served } = simulate([...many(2000, () => client('noisy')), ...many(100, () => quiet)]);
   expect(served.filter(({ who }) => who === quiet).length / served.length).toBeCloseTo(0.5, 1);
 });
 
-test('light clients that use all concurrency slots do not starve those in the queue', () => {
+test('light clients that together use up the concurrency limit do not starve the clients in the queue', () => {
   const callers = many(40, (at) => client('fleet', String(at)));
   const { served } = simulate(callers, { perMs: 1 });
   expect(new Set(served.map(({ who }) => who)).size).toBe(callers.length);
@@ -108,7 +108,7 @@ test('a client without competition is limited only by the maximum concurrency', 
   ).toHaveLength(MAX_LIMITER_SEATS);
 });
 
-test("the queue serves applications round-robin, and each application's addresses too", () => {
+test("the concurrency limiter's queue serves applications round-robin, and each application's addresses too", () => {
   const queue = new FairQueue<string>();
   for (const item of ['a1x', 'a1y', 'a2x', 'b1x', 'b1y']) queue.push(client(item.charAt(0), item.charAt(1)), item);
   expect(Array.from({ length: 6 }, () => queue.shift())).toEqual(['a1x', 'b1x', 'a2x', 'b1y', 'a1y', undefined]);

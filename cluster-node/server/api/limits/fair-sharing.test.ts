@@ -88,7 +88,7 @@ async function flood({ syncMs = 400, perSync = 1, timeoutMs = 7000, isContended 
 }
 
 test.for([false, true])(
-  'large writes keep a slow disk busy with a short backlog (contended: %s)',
+  'admission control lets large writes keep a slow disk busy, with only a short backlog (competing clients: %s)',
   async (isContended) => {
     const { succeeded, longestBacklog } = await flood({ isContended });
     expect(longestBacklog).toBeLessThanOrEqual(3);
@@ -117,11 +117,11 @@ test('a sole client is not throttled on a fast link with a long round trip', asy
   expect((await flood({ syncMs: 100, perSync: 4 })).succeeded).toBeGreaterThan(380);
 });
 
-test('writes that time out do not make room for more while they are in the backlog', async () => {
+test('writes that time out still count against the limit on writes in flight while they wait for the disk', async () => {
   expect((await flood({ timeoutMs: 100 })).longestBacklog).toBeLessThanOrEqual(6);
 });
 
-test('rejected writes do not widen the window for large writes', async () => {
+test('rejected writes do not raise the limit on bytes in flight for large writes', async () => {
   const { running, send, putLarge } = node();
   for (let sent = 0; sent < 100; sent++) await expect(send('shop', REJECTED, 7000)).rejects.toThrow('no leader');
   await vi.advanceTimersByTimeAsync(100);
@@ -129,7 +129,7 @@ test('rejected writes do not widen the window for large writes', async () => {
   expect(running).toHaveLength(1);
 });
 
-test('queued writes time out while the window stays full', async () => {
+test('queued writes time out while the limit on writes in flight stays reached', async () => {
   const { sharing, outcomes, putLarge, reportAfter } = node();
   for (const timeoutMs of [7000, 7000, 1000, 7000]) putLarge('shop', timeoutMs);
   await reportAfter(1000);
@@ -154,7 +154,7 @@ test('without a leader, a queued write fails at once unless its client wants to 
   expect(running).toHaveLength(1);
 });
 
-test('only small writes of light clients bypass a full window', async () => {
+test('only small writes of clients that write little may bypass the limit on writes in flight', async () => {
   const { running, outcomes, put, putLarge, drain } = node();
   const names = Array.from({ length: 30 }, (_, at) => `app-${at}`);
   for (const name of names) putLarge(name);
@@ -168,7 +168,7 @@ test('only small writes of light clients bypass a full window', async () => {
   expect(outcomes.toSorted()).toEqual([...names, 'quiet'].sort());
 });
 
-test("a light client's large write overtakes a queued flood", async () => {
+test("a large write of a client that writes little overtakes another client's flood of queued writes", async () => {
   const { outcomes, putLarge, drain } = node();
   for (let sent = 0; sent < 20; sent++) putLarge('shop');
   putLarge('quiet');
@@ -180,7 +180,7 @@ test.for([
   { stallsMs: [3000], succeeded: 20 },
   { stallsMs: [1500, 1500], succeeded: 2 },
 ])(
-  'after syncs of $stallsMs ms, $succeeded of 20 queued writes are started in time',
+  'after disk syncs of $stallsMs ms, $succeeded of 20 queued writes are started before their deadline',
   async ({ stallsMs, succeeded }) => {
     const { sharing, running, outcomes, putLarge, drain } = node();
     sharing.onPeerReport(2, { active: ['quiet'], isWriting: true, inUse: [] });
@@ -235,7 +235,7 @@ test("a lone client's concurrency limit is divided among the nodes at which it s
 test.for([
   { tookMs: 200, admitted: 100, active: ['shop'] },
   { tookMs: 300, admitted: 32, active: [CONSOLE_USER, 'shop'] },
-])('after a console call of $tookMs ms, $admitted puts run at once', async ({ tookMs, admitted, active }) => {
+])('after a console write that took $tookMs ms, $admitted puts run at once', async ({ tookMs, admitted, active }) => {
   const { sharing, running, put } = node();
   put(CONSOLE_USER, 1);
   await vi.advanceTimersByTimeAsync(tookMs);
@@ -246,7 +246,7 @@ test.for([
   expect(sharing.report().active).toEqual(active);
 });
 
-test('a backlogged disk sends queued and new requests to another node, but not those that have started', async () => {
+test('a node with a disk backlog refuses queued and new requests so that clients try another node, but not those that have started', async () => {
   const { backend, running, outcomes, putLarge, reportAfter } = node();
   for (const name of ['shop', 'shop', 'quiet']) putLarge(name);
   await reportAfter(500);
@@ -260,7 +260,7 @@ test('a backlogged disk sends queued and new requests to another node, but not t
   expect(running).toHaveLength(1);
 });
 
-test('a backlogged disk also sends a queued lock request to another node', async () => {
+test('a node with a disk backlog also refuses a queued request for an etcd lock, so that its client tries another node', async () => {
   const { backend, sharing, putLarge, reportAfter } = node();
   for (const name of ['shop', 'shop', 'quiet']) putLarge(name);
   const onFailure = vi.fn();

@@ -43,7 +43,7 @@ function node() {
   return { login, flood, rightLoginMs, checked, pending: () => pending };
 }
 
-it.each(['app', 'worker'])('%s logs in at once beside 16 workers with an old password at its address', async (name) => {
+it.each(['app', 'worker'])('user %s logs in at once while 16 at its address retry an old password', async (name) => {
   const { flood, rightLoginMs, checked } = node();
   start(16, () => flood(BALANCER, () => 'worker', 'old'));
   await vi.advanceTimersByTimeAsync(20_000);
@@ -54,7 +54,7 @@ it.each(['app', 'worker'])('%s logs in at once beside 16 workers with an old pas
 it.each([
   ['one user', () => 'worker'],
   ['invented users', () => `invented ${Math.random()}`],
-])('another user logs in at once beside 1,000 guessers of %s at its address', async (_, name) => {
+])('a user logs in at once while 1,000 clients at its address guess the passwords of %s', async (_, name) => {
   const { flood, rightLoginMs, pending } = node();
   start(1000, () => flood(BALANCER, name));
   await vi.advanceTimersByTimeAsync(3000);
@@ -78,7 +78,7 @@ it('a user who has mistyped logs in at once while 100 addresses begin to guess a
   expect(await rightLoginMs(BALANCER, 'app')).toBeLessThanOrEqual(2 * HASH_MS);
 });
 
-it('a full login queue drops invented names, even unchecked, before a user who has mistyped', async () => {
+it('a full login queue drops attempts with invented user names, even before checking them, rather than a user who has mistyped', async () => {
   const { login, rightLoginMs } = node();
   void login(BALANCER, 'app', 'mistyped');
   await vi.advanceTimersByTimeAsync(HASH_MS);
@@ -87,7 +87,7 @@ it('a full login queue drops invented names, even unchecked, before a user who h
   expect(await rightLoginMs(BALANCER, 'app')).toBeLessThanOrEqual(2 * HASH_MS);
 });
 
-it('an address gets one password guess per second for a user, also beside 20,000 invented names', async () => {
+it('an address gets one password guess per second for a user, even while 20,000 invented user names are tried', async () => {
   const { flood, login, checked } = node();
   start(20, () => flood(BALANCER, () => 'worker'));
   for (let round = 0; round < 200; round++) {
@@ -106,7 +106,7 @@ it('an address gets four password guesses per second in total, and another user 
   expect(await rightLoginMs(BALANCER, 'app')).toBeLessThan(500);
 });
 
-it('the login queue checks one guess at a time, from however many addresses', async () => {
+it('the login queue checks one password guess at a time, from however many addresses', async () => {
   const { flood, checked } = node();
   start(300, (at) => flood(`address ${at}`, () => 'worker'));
   await vi.advanceTimersByTimeAsync(8000);
@@ -137,7 +137,7 @@ it('the login queue refuses none of 1,000 correct logins that arrive together', 
   expect(new Set(await outcomes)).toEqual(new Set(['right']));
 });
 
-it('tells a login why it is delayed: for a password that is known to be wrong, or for earlier failures', async () => {
+it('the login queue tells a login why it is delayed: for a password that is known to be wrong, or for earlier failures', async () => {
   const queue = new LoginQueue(() => Date.now());
   const reasonsOf = async (credentials: string) => {
     const reasons = new Set<string>();

@@ -51,7 +51,7 @@ function limitedTo(rate: number, backend: object = {}) {
   return { gate, limits, order, meter, served, errors, timeouts, put, flood };
 }
 
-test("rate-limited requests wait in order, beyond the node's timeout, and do not count as latency", async () => {
+test("rate-limited requests wait in order, even beyond the node's request timeout, and the wait does not count in the latency metrics", async () => {
   const { flood, served, errors, timeouts, meter, limits } = limitedTo(10);
   flood(120);
   await pass(5050);
@@ -63,7 +63,7 @@ test("rate-limited requests wait in order, beyond the node's timeout, and do not
   expect(limits.report()).toMatchObject([{ delayed: 110, failed: 0 }]);
 });
 
-test('a rate-limited request is refused just before its deadline, and the limit reports that for a while', async () => {
+test("a rate-limited request is refused just before its deadline, and the rate limit's status counts the refusal for a while", async () => {
   const { flood, served, errors, timeouts, limits } = limitedTo(1);
   flood(10, { clientTimeoutMs: 5000 });
   await pass(4700);
@@ -76,7 +76,7 @@ test('a rate-limited request is refused just before its deadline, and the limit 
   expect(limits.report()).toMatchObject([{ failed: 0 }]);
 });
 
-test('a request that its client abandons is not run, uses no token, and is not a failure of the cluster', async () => {
+test('a rate-limited request that its client abandons is not run, uses none of the rate, and does not count as a failure of the cluster', async () => {
   const { flood, put, served, meter } = limitedTo(1);
   const calls = flood(5);
   put('jobs/last');
@@ -90,7 +90,7 @@ test('a request that its client abandons is not run, uses no token, and is not a
 test.for([
   ['leases/leader', '10.0.0.1'],
   ['jobs/other', '10.0.0.2'],
-] as const)('a flood that overflows the queue leaves room and tokens for %s from %s', async ([key, address]) => {
+] as const)("a flood that overflows a rate limit's queue still lets key %s through from %s", async ([key, address]) => {
   const { flood, put, served, errors } = limitedTo(10);
   flood(1000);
   put(key, { address });
@@ -109,7 +109,7 @@ test('new requests do not overtake one that waits for the rate limit', async () 
   expect(served.slice(100)).toEqual(['jobs/100', 'jobs/new']);
 });
 
-test('a stricter limit on one address does not hold up the other addresses', async () => {
+test('a stricter rate limit on one client address does not hold up the other addresses', async () => {
   const { flood, put, served, limits, order } = limitedTo(100);
   limits.set({ ...order, client: '10.0.0.1', rate: 1 });
   flood(50);
@@ -122,7 +122,7 @@ test('a stricter limit on one address does not hold up the other addresses', asy
 test.for([
   [{ room: { takenBytes: 1_000_000 } }, 7],
   [{ mayWait: false }, 9],
-] as const)('of ten requests with %o, %i find no room to wait', async ([options, refused]) => {
+] as const)('of ten rate-limited requests with %o, %i are refused instead of queued', async ([options, refused]) => {
   const { flood, errors } = limitedTo(1);
   flood(10, options);
   await pass(5000);
@@ -132,7 +132,7 @@ test.for([
 test.for([
   [{ ttlMs: 0 }, 20, 0],
   [{ rate: 0 }, 1, 19],
-] as const)('when the limit changes to %o, %i requests have run and %i are refused', async ([change, ...counts]) => {
+] as const)('if a rate limit changes to %o, %i requests have run and %i are refused', async ([change, ...counts]) => {
   const { flood, served, errors, limits, order } = limitedTo(1);
   flood(20);
   limits.set({ ...order, ...change });
@@ -141,7 +141,7 @@ test.for([
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test('a node that stops sends the waiting requests to another node', async () => {
+test('a node that stops refuses the requests that wait for a rate limit, so that their clients try another node', async () => {
   const { flood, errors, gate } = limitedTo(1);
   flood(2);
   gate.close();
@@ -170,10 +170,10 @@ async function revokeRepeatedly(lease: object | undefined) {
   return { barriers: readBarrier.mock.calls.length, served: serve.mock.calls.length };
 }
 
-test('revocations of unknown leases share their read barriers', async () => {
+test("a rate-limited client's revocations of unknown leases share one linearizable read per second", async () => {
   expect(await revokeRepeatedly(undefined)).toEqual({ barriers: 5, served: 0 });
 });
 
-test('after three attempts each, failing releases share one retry per second', async () => {
+test('a client blocked by a rate limit gets three attempts to revoke each of its leases, then one retry per second for all of them', async () => {
   expect(await revokeRepeatedly({ grantor: {} })).toEqual({ barriers: 0, served: 302 });
 });

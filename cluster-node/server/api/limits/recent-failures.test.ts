@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { RecentFailures } from './recent-failures.ts';
 
-it('the table of recent failures forgets its oldest key when it is full, and any key after a minute', () => {
+it('the table of recent failed attempts forgets its oldest entry when it is full, and any entry after a minute', () => {
   let nowMs = 0;
   const failures = new RecentFailures(2, () => nowMs);
   for (const key of ['a', 'b', 'a', 'c']) failures.add(key);

@@ -6,7 +6,7 @@ afterEach(() => {
   vi.unstubAllGlobals();
 });
 
-test('long reads get as much time in each iteration as the other work took, up to a millisecond', () => {
+test('long reads get as much time in each event loop iteration as the other work took, up to a millisecond', () => {
   let nowMs = 0;
   const slices: (() => void)[] = [];
   vi.spyOn(performance, 'now').mockImplementation(() => nowMs);

@@ -8,12 +8,12 @@ function afterRequests(count: number) {
   return { clock, throttle };
 }
 
-it('the throttle delays nothing while an address is within its burst', () => {
+it('the per-address throttle delays nothing while an address is within its allowed burst', () => {
   const { throttle } = afterRequests(10);
   expect(Array.from({ length: 1000 }, () => throttle.queue('10.0.0.7')).filter(Boolean)).toEqual([]);
 });
 
-it('the throttle delays an address beyond its burst by at most 5 s, and does not delay other addresses', () => {
+it('the per-address throttle delays an address beyond its allowed burst by at most 5 s, and does not delay other addresses', () => {
   const { throttle } = afterRequests(11);
   const waits = Array.from({ length: 12 }, () => throttle.queue('10.0.0.7'));
   expect([waits.slice(0, 3), waits.slice(-2)]).toEqual([
@@ -23,7 +23,7 @@ it('the throttle delays an address beyond its burst by at most 5 s, and does not
   expect(throttle.queue('10.0.0.8')).toBe(0);
 });
 
-it('the throttle stops delaying an address ten seconds after its flood has ended', () => {
+it('the per-address throttle stops delaying an address ten seconds after its flood has ended', () => {
   const { clock, throttle } = afterRequests(100_000);
   clock.nowMs = 10_000;
   expect(throttle.queue('10.0.0.7')).toBe(0);

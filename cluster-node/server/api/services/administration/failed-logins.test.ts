@@ -9,14 +9,14 @@ function thrice(name: string, password = 'old') {
   return [1, 2, 3].map(() => logins.describe({ client, name, password, users }, 'wrong'));
 }
 
-it('a wrong password is counted under its user', () => {
+it('a login with a wrong password is counted under its user in the client statistics', () => {
   expect(thrice('worker')[0]).toMatchObject({
     error: 'the user "worker" exists, but the password was wrong',
     who: { client: { ...client, user: 'worker' } },
   });
 });
 
-it('an unknown name is shown only once it is repeated, is escaped, and names no client', () => {
+it("the client statistics show a failed login's unknown user name only once it is repeated, escaped, and never as a client's name", () => {
   expect(thrice(`a"\n${'x'.repeat(29)}`)).toEqual([
     { outcome: 'unauthenticated', error: 'there is no such user' },
     { outcome: 'unauthenticated', error: 'there is no such user' },
@@ -24,10 +24,10 @@ it('an unknown name is shown only once it is repeated, is escaped, and names no 
   ]);
 });
 
-it('a password that is swapped with the name is never shown', () => {
+it('the client statistics never show a password that was entered in place of the user name', () => {
   expect(JSON.stringify(thrice('s3cret', 'worker'))).not.toContain('s3cret');
 });
 
-it('a very long unknown name is neither kept nor shown', () => {
+it('the client statistics neither keep nor show a very long unknown user name from a failed login', () => {
   expect(thrice('x'.repeat(1_000_000)).at(-1)?.error).toBe('there is no such user');
 });

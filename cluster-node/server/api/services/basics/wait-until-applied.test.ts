@@ -4,7 +4,7 @@ import { encodeCommand } from '../../../../kv/command.ts';
 import { KeyValueMachine } from '../../../../kv/machine.ts';
 import { waitUntilApplied } from './wait-until-applied.ts';
 
-test('a call waits for an unfinished entry until its timeout', async () => {
+test('a client call waits for a partly applied log entry to finish, but only until its timeout', async () => {
   const machine = new KeyValueMachine();
   const key = Buffer.from('a');
   const success = [

@@ -10,10 +10,10 @@ it.for([
   ['Key.', 'a/kEY.', true],
   ['Key.', 'keys', false],
   ['КЛЮЧ', 'клюв', false],
-] as const)('a search for %s in %s, ignoring case, matches: %s', ([text, within, isFound]) => {
+] as const)('a text search for %s in %s, ignoring case, matches: %s', ([text, within, isFound]) => {
   expect(substringMatcher(asBytes(text))(asBytes(within))).toBe(isFound);
 });
 
-it('a search compares bytes that are not UTF-8 exactly', () => {
+it('a search in keys and values compares bytes that are not UTF-8 exactly', () => {
   expect(['a\xc9\n', 'a\xe9\n', asBytes('a\ufffd\n')].map(substringMatcher('A\xc9\n'))).toEqual([true, false, false]);
 });

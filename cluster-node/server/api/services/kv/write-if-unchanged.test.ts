@@ -33,7 +33,7 @@ test.for([
   { since: 3n, written: 2, a: 'undone', b: null },
   { since: 2n, written: 1, a: 'undone', b: 'first' },
   { since: 1n, written: 0, a: 'first', b: 'first' },
-])('an undo writes the $written keys unchanged since revision $since', async ({ since, written, a, b }) => {
+])('undoing key changes writes the $written keys unchanged since revision $since', async ({ since, written, a, b }) => {
   const { node, undo } = await started();
   expect(await undo(since, [restore('a'), op.delete(span('b'))])).toEqual({ written, revision: written ? 4 : 3 });
   expect([node.valueOf('a'), node.valueOf('b')]).toEqual([a, b]);
@@ -43,7 +43,7 @@ test.for([
   { change: 'a put', key: 'a', writes: [put('a', 'later')], left: 'later' },
   { change: 'a deletion', key: 'a', writes: [remove('a')], left: null },
   { change: 'a put and a deletion', key: 'new', writes: [put('new'), remove('new')], left: null },
-])('an undo keeps $change that is still undecided when its slot is reserved', async ({ key, writes, left }) => {
+])('an undo of earlier key changes does not overwrite $change that is undecided', async ({ key, writes, left }) => {
   const { node, undo } = await started();
   node.holdDisk();
   const earlier = writes.map((write) => node.write(write));
@@ -55,7 +55,7 @@ test.for([
   expect([node.valueOf(key), node.valueOf('b')]).toEqual([left, 'undone']);
 });
 
-test('a write that arrives after the undo is applied after it', async () => {
+test("a client's write that arrives after an undo of key changes is applied after the undo", async () => {
   const { node, undo } = await started();
   node.holdDisk();
   const all: Promise<unknown>[] = [node.write(put('other')), undo(3n, [restore('a')])];
@@ -67,7 +67,7 @@ test('a write that arrives after the undo is applied after it', async () => {
   expect(node.valueOf('a')).toBe('later');
 });
 
-test('an undo writes nothing if a compaction ahead of it in the log may have dropped a deletion', async () => {
+test('an undo of key changes writes nothing if a compaction ahead of it in the log may have dropped a deletion', async () => {
   const { node, undo } = await started();
   for (const write of [remove('a'), put('other')]) await node.write(write);
   node.holdDisk();
@@ -79,37 +79,37 @@ test('an undo writes nothing if a compaction ahead of it in the log may have dro
   expect([node.valueOf('a'), node.valueOf('b')]).toEqual([null, 'first']);
 });
 
-test('an undo writes nothing for a revision that the store has not reached', async () => {
+test('an undo of key changes writes nothing for a revision that the store has not reached', async () => {
   const { node, undo } = await started();
   await expect(undo(4n, [restore('a')])).rejects.toThrow(etcdErrors.futureRevision.message);
   expect(node.valueOf('a')).toBe('first');
 });
 
-test('an undo does not acknowledge a transaction that the machine refused', async () => {
+test('an undo of key changes does not report success if the state machine refused its transaction', async () => {
   const { undo } = await started();
   await expect(undo(3n, [op.put('a', { lease: 9n })])).rejects.toThrow(etcdErrors.leaseNotFound.message);
 });
 
-test('an undo logs its user, so that the state machine checks the permissions', async () => {
+test('an undo of key changes names its user in the log entry, so that the state machine checks the permissions', async () => {
   const { node, undo } = await started();
   await undo(3n, [restore('a')], callOf('root'));
   expect(decodeCommand(node.values.at(-1) as Uint8Array).user).toBe('root');
 });
 
-test('an undo writes nothing for a client that has gone', async () => {
+test('an undo of key changes writes nothing for a client that has disconnected', async () => {
   const { node, undo } = await started();
   await expect(undo(3n, [restore('a')], callOf(undefined, 'cancelled'))).rejects.toThrow('timed out');
   await node.write(put('other'));
   expect(node.valueOf('a')).toBe('first');
 });
 
-test('an undo writes as many keys as fit into one transaction', async () => {
+test('an undo of key changes writes as many keys as fit into one transaction', async () => {
   const { undo } = await started();
   const writes = times(UNDO_GROUP_SIZE ** 2, (at) => restore(`key-${at}`));
   expect(await undo(3n, writes)).toEqual({ written: writes.length, revision: 4 });
 });
 
-test('a large undo is marked as large in the log', async () => {
+test('the log entry of an undo of key changes is flagged as a large request if it writes many bytes', async () => {
   const { node, undo } = await started();
   const refusal = vi.spyOn(node.machine.admin, 'refusal');
   await undo(3n, [restore('b')]);
@@ -126,14 +126,14 @@ test.for<[string, bigint, RequestOp[], string | typeof MalformedRequestError]>([
   ['one key twice', 3n, [restore('a'), restore('a')], etcdErrors.duplicateKey.message],
   ['too many keys', 3n, times(UNDO_GROUP_SIZE ** 2 + 1, (at) => restore(`key-${at}`)), etcdErrors.tooManyOps.message],
   ['too many bytes', 3n, [op.put('a', { value: new Uint8Array(MAX_REQUEST_BYTES) })], 'too large'],
-])('an undo is refused without a log entry for %s', async ([, since, writes, error]) => {
+])('an undo of key changes is refused, and nothing is logged, for %s', async ([, since, writes, error]) => {
   const { node, undo } = await started();
   const { appliedUpTo } = node.machine;
   await expect(undo(since, writes)).rejects.toThrow(error);
   expect(node.machine.appliedUpTo).toBe(appliedUpTo);
 });
 
-test('only a confirmed leader accepts an undo', async () => {
+test('only a leader that a quorum has confirmed accepts an undo of key changes', async () => {
   const { node, undo } = await started();
   vi.spyOn(node.port, 'readBarrier').mockRejectedValueOnce(new NodeUnavailableError('noLeader', false));
   await expect(undo(3n, [restore('a')])).rejects.toThrow(etcdErrors.noLeader.message);

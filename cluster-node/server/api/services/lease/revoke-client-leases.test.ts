@@ -33,7 +33,7 @@ async function previewed() {
   };
 }
 
-test("revoking a client's leases ends those that the preview has shown, and no others", async () => {
+test("revoking all leases of a client ends those that the operator's preview has listed, and no others", async () => {
   const { node, revoke, left } = await previewed();
   await node.write(grant(4n));
   const counts = { isOutdated: false, spared: 0, remaining: 1, unattributed: 0 };
@@ -43,14 +43,14 @@ test("revoking a client's leases ends those that the preview has shown, and no o
   expect(left()).toEqual([3n, 4n]);
 });
 
-test("revoking a client's leases spares a lease that has gained a key since the preview", async () => {
+test("revoking all leases of a client spares a lease that has gained a key since the operator's preview", async () => {
   const { node, revoke, left } = await previewed();
   await node.write(put('new', '', 2n));
   expect(await revoke()).toMatchObject({ revoked: 1, spared: 1 });
   expect(left()).toEqual([2n, 3n]);
 });
 
-test("revoking a client's leases ends a lease whose new key has been deleted again", async () => {
+test("revoking all leases of a client ends a lease that gained a key after the operator's preview if that key was deleted again", async () => {
   const { node, revoke } = await previewed();
   for (const lease of [2n, 0n]) await node.write(put('new', '', lease));
   expect(await revoke()).toMatchObject({ revoked: 2, spared: 0 });
@@ -74,20 +74,20 @@ test.for<[string, KvOperation[], bigint[]]>([
 test.for<[string, Partial<RevokeClientLeasesRequest>]>([
   ['of another generation', { generation: 2 }],
   ['that showed fewer leases', { total: 1 }],
-])('no lease is revoked after a preview %s', async ([, changed]) => {
+])('revoking all leases of a client ends none if it is based on a preview %s', async ([, changed]) => {
   const { revoke, left } = await previewed();
   expect(await revoke(changed)).toMatchObject({ revoked: 0, isOutdated: true, isComplete: true });
   expect(left()).toEqual([1n, 2n, 3n]);
 });
 
-test('no lease is revoked for a caller that has gone', async () => {
+test('revoking all leases of a client ends none if the caller has disconnected', async () => {
   const { node, revoke, left } = await previewed();
   await expect(revoke({}, callOf(undefined, 'cancelled'))).rejects.toThrow('timed out');
   await node.write(put('other'));
   expect(left()).toEqual([1n, 2n, 3n]);
 });
 
-test("only a confirmed leader revokes a client's leases, and it reports a state machine error", async () => {
+test('only a leader that a quorum has confirmed revokes all leases of a client, and it reports a state machine error', async () => {
   const { node, revoke, left } = await previewed();
   vi.spyOn(node.port, 'readBarrier').mockRejectedValueOnce(new NodeUnavailableError('noLeader', false));
   await expect(revoke()).rejects.toThrow(etcdErrors.noLeader.message);

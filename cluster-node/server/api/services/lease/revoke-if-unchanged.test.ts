@@ -24,7 +24,7 @@ async function previewed() {
   return { node, revoke, follow };
 }
 
-test("a conditional revoke is logged in its caller's name, and fails for a lease that is gone", async () => {
+test("revoking a lease on condition that it has gained no key is logged in the caller's name, and fails for a lease that is gone", async () => {
   const { node, revoke } = await previewed();
   expect(await revoke({}, callOf('root'))).toBe(3);
   expect(decodeCommand(node.values.at(-1) as Uint8Array).user).toBe('root');
@@ -32,7 +32,7 @@ test("a conditional revoke is logged in its caller's name, and fails for a lease
   await expect(revoke()).rejects.toThrow(etcdErrors.leaseNotFound.message);
 });
 
-test('a conditional revoke keeps a lease that gains a key in an earlier, undecided slot', async () => {
+test('revoking a lease on condition that it has gained no key spares a lease that gains one in an earlier, undecided slot', async () => {
   const { node, revoke } = await previewed();
   node.holdDisk();
   void node.write(put('new', 'kept', 1n));
@@ -42,7 +42,7 @@ test('a conditional revoke keeps a lease that gains a key in an earlier, undecid
   expect([await revoked, node.valueOf('new')]).toEqual([null, 'kept']);
 });
 
-test('a follower forwards a conditional revoke only if allowed to, and checks the keys first', async () => {
+test('a follower forwards a request to revoke a lease that has gained no key only if the request allows that, and checks the keys first', async () => {
   const { node, revoke, follow } = await previewed();
   follow();
   await expect(revoke()).rejects.toThrow(etcdErrors.notLeader.message);
@@ -56,7 +56,7 @@ test('a follower forwards a conditional revoke only if allowed to, and checks th
   expect(reserve).not.toHaveBeenCalled();
 });
 
-test('a conditional revoke does nothing for another generation, without a leader, or if cancelled', async () => {
+test('revoking a lease on condition that it has gained no key does nothing if the cluster was restored since, has no leader, or the call is cancelled', async () => {
   const { node, revoke } = await previewed();
   expect(await revoke({ generation: 2 })).toBeNull();
   vi.spyOn(node.port, 'readBarrier').mockRejectedValueOnce(new NodeUnavailableError('noLeader', false));

@@ -45,14 +45,14 @@ test('the watch buffer sends the first event at once, and later events together 
   expect(room.has(ROOM_BYTES)).toBe(true);
 });
 
-test('the watch buffer sends a batch early when it reaches the size limit', () => {
+test('the buffer of watch events sends a batch early when it reaches the size limit', () => {
   const { sent, watcher } = setUp();
   const a = watcher('a');
   for (const revision of [1, 2, 3]) a.hold(revision, `${revision}`.padEnd(30_000));
   expect(sent).toEqual(['a 2: 12']);
 });
 
-test('the watch buffer stops sending batches until the client reads', async () => {
+test('the buffer of watch events stops sending batches to a client that does not read, until it reads', async () => {
   const { sent, watcher, held, bidiCall } = setUp();
   for (const name of 'abc') watcher(name).hold(1, 'x'.padEnd(150_000));
   await vi.advanceTimersByTimeAsync(1000);
@@ -62,7 +62,7 @@ test('the watch buffer stops sending batches until the client reads', async () =
   expect(sent).toHaveLength(3);
 });
 
-test('events wait for memory, and an ended watcher frees the memory of its events', async () => {
+test('buffered watch events are not sent while the memory budget is used up, and an ended watcher frees the memory of its events', async () => {
   const { sent, watcher, held } = setUp();
   const [a, b] = [watcher('a'), watcher('b')];
   expect([a.hold(1, 'x'.padEnd(400_000)), b.hold(1, 'y'.padEnd(400_000))]).toEqual([true, true]);

@@ -23,7 +23,7 @@ function stream() {
   return { send, handled, lastingRoom, admit: () => waiting.shift()?.() };
 }
 
-test('delayed watches keep their order, and only the cancellation of an existing watch passes them', () => {
+test('watch creations that a limit delays keep their order, and only the cancellation of an existing watch overtakes them', () => {
   const { send, handled, admit, lastingRoom } = stream();
   send('createRequest', 2n);
   send('cancelRequest', 2n);
@@ -36,7 +36,7 @@ test('delayed watches keep their order, and only the cancellation of an existing
   expect([handled, lastingRoom.takenBytes]).toEqual([['createRequest 3'], 0]);
 });
 
-test('a stream whose delayed watches exceed its memory ends with an error that clients retry', () => {
+test('a watch stream whose delayed watch creations exceed its memory budget ends with an error that clients retry', () => {
   const { send } = stream();
   expect(() => Array.from({ length: 20 }, () => send('createRequest', 0n))).toThrow(
     expect.objectContaining({ code: 14 }),

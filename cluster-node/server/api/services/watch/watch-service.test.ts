@@ -260,7 +260,7 @@ function act(client: Client, model: Model, random: Random): void {
 }
 
 test.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
-  "every watcher receives exactly the model's events, seed %i",
+  'in a random history every watcher receives exactly the events that a reference model predicts, seed %i',
   async (seed) => {
     const random = new Random(seed);
     const model = new Model();

@@ -19,7 +19,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 100, 2000])('gRPC messages are reassembled from 
   expect(reader.unreadBytes).toBe(0);
 });
 
-test('an incomplete message holds little more memory than its bytes, however it was split', () => {
+test('an incomplete gRPC message holds little more memory than its bytes, however it was split', () => {
   const reader = new GrpcFrameReader(50_000);
   const sent = grpcFrame(Buffer.from(Array.from({ length: 50_000 }, (_, at) => at % 251)));
   const made = vi.spyOn(Buffer, 'allocUnsafeSlow');
@@ -31,7 +31,7 @@ test('an incomplete message holds little more memory than its bytes, however it 
   expect(readAll(reader, sent.subarray(-1)).map((message) => Buffer.from(message))).toEqual([sent.subarray(5)]);
 });
 
-test('the bytes after a large message do not keep that message in memory', () => {
+test('the bytes that follow a large gRPC message do not keep that message in memory', () => {
   const reader = new GrpcFrameReader(50_000);
   const sent = Buffer.concat([grpcFrame(Buffer.alloc(50_000)), Buffer.of(0)]);
   readAll(reader, sent.subarray(0, 20_000));
@@ -48,11 +48,11 @@ test('the gRPC reader refuses an oversized message from its length prefix alone'
   );
 });
 
-test('a compressed message is refused', () => {
+test('a compressed gRPC message is refused', () => {
   expect(() => readAll(new GrpcFrameReader(10), Buffer.from([1, 0, 0, 0, 0]))).toThrow('compressed');
 });
 
-test('grpc-message is percent-encoded UTF-8', () => {
+test('the grpc-message trailer is percent-encoded UTF-8', () => {
   expect(encodeGrpcStatusMessage('100 % für\nalle')).toBe('100 %25 f%C3%BCr%0Aalle');
 });
 

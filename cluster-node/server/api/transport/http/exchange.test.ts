@@ -6,7 +6,7 @@ it.for([
   { status: 413, maxBytes: 70, budgetBytes: 1000 },
   { status: 429, maxBytes: 1000, budgetBytes: 80 },
 ])(
-  'an HTTP body that is refused with $status returns its bytes to the budget at once, and only once',
+  'an HTTP body that is refused with $status returns its bytes to the memory budget at once, and only once',
   ({ status, maxBytes, budgetBytes }) => {
     const budget = new ByteBudget(budgetBytes);
     const room = new ByteAccount(budget);

@@ -7,7 +7,7 @@ const message = (path: string, body: string) =>
   gatewayCalls.get(`/v3/${path}`)?.write(parseGatewayJson(body)) ?? Buffer.of();
 
 test.for([7n, 2n ** 53n - 1n, 2n ** 53n + 1n, -(2n ** 53n) - 1n, 7587869470123456789n, 2n ** 63n - 1n, -(2n ** 63n)])(
-  'the id %s keeps every digit, however it is written',
+  'the JSON gateway keeps every digit of the lease ID %s, whether it is written as a number or a string',
   (id) => {
     for (const body of [`{"ID":${id}}`, `{ "ID" :\n  ${id} }`, `{"ID":"${id}"}`])
       expect(LeaseRevokeRequest.decode(message('lease/revoke', body)).ID, body).toBe(id);
@@ -16,7 +16,7 @@ test.for([7n, 2n ** 53n - 1n, 2n ** 53n + 1n, -(2n ** 53n) - 1n, 758786947012345
   },
 );
 
-test('parsing a 64-bit number leaves the other values unchanged', () => {
+test("the JSON gateway's exact parsing of 64-bit numbers leaves the body's other values unchanged", () => {
   expect(parseGatewayJson('{"ID":9007199254740993,"TTL":5,"name":"a:12345678901234567","keys":true}')).toEqual({
     ID: '9007199254740993',
     TTL: 5,
@@ -25,7 +25,7 @@ test('parsing a 64-bit number leaves the other values unchanged', () => {
   });
 });
 
-test('the error for a broken body does not quote it', () => {
+test("the JSON gateway's error for a malformed body does not quote the body", () => {
   expect(() => parseGatewayJson('{"password":secret}')).toThrow(/^the body is not valid JSON$/);
   expect(() => parseGatewayJson('{"password":"secret",}')).toThrow(/^the body is not valid JSON at position 21$/);
 });

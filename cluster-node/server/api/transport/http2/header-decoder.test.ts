@@ -114,7 +114,7 @@ test('the HPACK decoder refuses a header list above the size limit, however smal
   expect(() => using.decodeFields(Buffer.alloc(9, 0xbe))).toThrow('headers of more than 32768 bytes');
 });
 
-test('the HPACK decoder decodes a cached block again after the table has changed', () => {
+test('the HPACK decoder does not reuse its cached result for a header block after the dynamic table has changed', () => {
   const using = decoder();
   const withIndex = hex('838684be');
   using.decodeFields(hex('40 0161 0131'));
@@ -133,7 +133,7 @@ test.each([
   ['a pseudo-header after another', { a: '1', ':authority': 'x' }],
   ['a line end in a value', { a: '1\r\nb: 2' }],
   ['an empty path', { ':path': '' }],
-])('the HPACK decoder treats a block as an invalid request: %s', (_, more: Record<string, string>) => {
+])('the HPACK decoder treats a header block as an invalid request: %s', (_, more: Record<string, string>) => {
   const pseudo = { ':method': 'POST', ':scheme': 'http', ':path': '/' };
   expect(decoder().decodeRequest(encodeHpackHeaders(pseudo))?.get(':path')).toBe('/');
   expect(decoder().decodeRequest(encodeHpackHeaders({ ...pseudo, ...more }))).toBeNull();
@@ -146,7 +146,7 @@ test('the HPACK decoder joins a repeated header, and refuses a repeated pseudo-h
   expect(twice(encodeHpackHeaders({ ':authority': 'x' }))).toBeNull();
 });
 
-test('strings of any length decode to what was encoded', () => {
+test('HPACK strings of any length decode to what was encoded', () => {
   for (const length of [0, 1, 126, 127, 128, 254, 255, 300, 5000]) {
     const value = 'v'.repeat(length);
     expect(decoder().decodeFields(encodeHpackHeaders({ ':status': '200', k: value }))).toEqual([

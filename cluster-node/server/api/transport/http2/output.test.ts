@@ -34,7 +34,7 @@ function connection(mark: number) {
   return { output, read, close };
 }
 
-test('long responses get larger writes, and connections never share a buffer', () => {
+test('long HTTP/2 responses are sent in larger socket writes, and connections never share a write buffer', () => {
   const connections = [connection(1), connection(2)];
   for (const bytes of [
     HTTP2_WRITE_BUFFER_BYTES,
@@ -45,7 +45,7 @@ test('long responses get larger writes, and connections never share a buffer', (
     expect(connections.map(({ read }) => read())).toEqual([bytes, bytes]);
 });
 
-test('clients that stop reading hold a bounded number of large buffers, until they disconnect', async () => {
+test('HTTP/2 clients that stop reading hold a bounded number of large write buffers, until they disconnect', async () => {
   for (let round = 0; round < 2; round++) {
     const stalled = Array.from({ length: MAX_BULK_WRITE_BUFFERS }, (_, at) => {
       const one = connection(at);

@@ -14,7 +14,7 @@ function pinged() {
   return { answers, output, pings };
 }
 
-test('the answer to a bandwidth ping is delayed while little data is sent', () => {
+test('the answer to the HTTP/2 ping with which a gRPC client measures bandwidth is delayed while little data is sent', () => {
   const { answers } = pinged();
   vi.advanceTimersByTime(9999);
   expect(answers).toEqual([]);
@@ -22,12 +22,12 @@ test('the answer to a bandwidth ping is delayed while little data is sent', () =
   expect(answers).toEqual([BANDWIDTH_PING_PAYLOAD]);
 });
 
-test('closing a connection cancels the timer of a delayed ping answer', () => {
+test('closing an HTTP/2 connection cancels the timer of a delayed ping answer', () => {
   pinged().pings.close();
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test('a bandwidth ping is answered at once if much data is sent before or after it', () => {
+test('the HTTP/2 ping with which a gRPC client measures bandwidth is answered at once if much data is sent before or after it', () => {
   const { answers, output, pings } = pinged();
   output.totalBytes += 20_000;
   pings.onWritten();
@@ -37,7 +37,7 @@ test('a bandwidth ping is answered at once if much data is sent before or after 
   expect([answers.length, vi.getTimerCount()]).toEqual([2, 0]);
 });
 
-test('pings that do not measure bandwidth are answered at once and in order', () => {
+test('HTTP/2 pings that do not measure bandwidth are answered at once and in order', () => {
   const { answers, pings } = pinged();
   pings.onPing(Buffer.alloc(8));
   expect(answers).toEqual([BANDWIDTH_PING_PAYLOAD, Buffer.alloc(8)]);
