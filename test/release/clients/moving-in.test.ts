@@ -22,7 +22,7 @@ import { MAPS, type Resource, startApiServer } from './kube-apiserver.ts';
 const OUTLASTS_SECONDS = 25;
 
 test.for(['3.4', '3.5'] as const)(
-  'running clients move from etcd %s to a promoted standby without a restart',
+  'running clients move from etcd %s to a Synod standby cluster that replaces it, without a restart',
   { timeout: 600_000 },
   async (release, context) => {
     skipWithout('kube-apiserver', context);

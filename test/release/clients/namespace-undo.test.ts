@@ -53,7 +53,7 @@ async function createArchivedCluster(site: Site) {
   };
 }
 
-test('an undo restores a deleted Kubernetes namespace of 150 objects, and writes no other key', {
+test('undoing the deletions from the key history restores a deleted Kubernetes namespace of 150 objects, and writes no other key', {
   timeout: 600_000,
 }, async (context) => {
   skipWithout('kube-apiserver', context);

@@ -107,7 +107,7 @@ describe.runIf(missing === null)('Patroni', { timeout: 400_000 }, () => {
     );
   }
 
-  it('gets its configuration back from a restore in place, and keeps running', async () => {
+  it('gets its configuration back when the Synod cluster is restored from a backup, and keeps running', async () => {
     await isTagged('backed_up');
     await cluster.backUp();
     await ctl('edit-config', '--force', '-s', 'maximum_lag_on_failover=4711');
@@ -127,7 +127,7 @@ describe.runIf(missing === null)('Patroni', { timeout: 400_000 }, () => {
     await isTagged('renewed');
   });
 
-  it('keeps running after a recovery from the loss of two of three hosts', async () => {
+  it("keeps running after Synod's disaster recovery from the loss of two of three hosts", async () => {
     await cluster.loseMajorityAndRecover();
     expect(await until('the configuration', () => ctl('show-config'), 120_000)).toContain('renewed');
     await isTagged('recovered');

@@ -26,7 +26,9 @@ const client = new Etcd3({
 });
 setInterval(() => client.get('app/order').then((order) => client.put('app/served').value(order ?? '').exec()).catch(console.log), 300);`;
 
-test('Kubernetes and Patroni resume on a restore of a lost site', { timeout: 600_000 }, async (context) => {
+test('Kubernetes and Patroni resume when a cluster that lost all its hosts is restored from backups on another host', {
+  timeout: 600_000,
+}, async (context) => {
   skipWithout('kube-apiserver', context);
   context.skip(missing !== null, missing ?? '');
   const site = new Site([...LOST, 'db4']);

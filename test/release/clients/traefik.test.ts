@@ -6,7 +6,9 @@ import { freePorts } from '../../fixtures/free-ports.ts';
 import { until } from '../../fixtures/until.ts';
 import { openSite, skipWithout, WAIT_MS } from './client-site.ts';
 
-test('Traefik follows route changes, also after a leader kill', { timeout: 300_000 }, async (context) => {
+test('Traefik picks up changes to the routes that it reads from a cluster, also after the leader is killed', {
+  timeout: 300_000,
+}, async (context) => {
   skipWithout('traefik', context);
   const site = await openSite(context);
   const [front, back] = await freePorts(2);

@@ -5,7 +5,7 @@ import { hasReleased } from '../../fixtures/released-bundle.ts';
 import { Synod } from '../../fixtures/released/synod.ts';
 import { labOfRelease, withConsole } from '../../system/cli/upgrade-from.ts';
 
-test.runIf(hasReleased() && hasChromium)('the console upgrades a cluster of 0.6.0', { timeout: 300_000 }, async () => {
+test.runIf(hasReleased() && hasChromium)('the web console upgrades a 0.6.0 cluster', { timeout: 300_000 }, async () => {
   const { folder, script } = await labOfRelease('0.6.0');
   await withConsole(script, folder, (call) => call('cluster create orders --hosts host-1,host-2,host-3'));
   const server = new Synod(lightCommand, folder).start(['--json', 'serve']);

@@ -71,7 +71,7 @@ describe.runIf(canRun)('a cluster of the previous release', { timeout: 240_000 }
     return adoption;
   };
 
-  it('has its expired certificates renewed, although an upgrade is pending', async () => {
+  it('has its expired certificates renewed, although it has not been upgraded yet', async () => {
     const { clusters } = await snapshotWhere(current.client, ({ clusters: [one] }) => one?.quorum.working === 3);
     const [cluster = { clusterId, nodes: [] }] = clusters;
     const homes = consoles.lab.hosts.map(({ home }) => home);
@@ -84,7 +84,7 @@ describe.runIf(canRun)('a cluster of the previous release', { timeout: 240_000 }
     expect(await until('a write', () => swapped(old, 'a', 'first'))).toBe('first');
   });
 
-  it('is read and backed up over SSH by a console without its CA key', async () => {
+  it("is read and backed up over SSH by an admin console that lacks the cluster's CA key", async () => {
     expect((await view())?.keys?.authorityKey).toBe('onlyHere');
     expect(await loseConsole()).toMatchObject({ hasKey: false });
     const { client, stateDir } = current;

@@ -39,7 +39,7 @@ const FAILS_OVER_SLOWLY: Sabotage = {
   put: '    electionTimeoutMs: 5 * electionTimeoutMs,',
 };
 
-describe('the shipped drills on five hosts', { timeout: 300_000 }, () => {
+describe('the bundled fault drills on five hosts', { timeout: 300_000 }, () => {
   const cluster = new DrilledCluster();
   beforeAll(() => cluster.begin(5), 300_000);
   afterAll(() => cluster.close(), 60_000);
@@ -56,14 +56,14 @@ describe('the shipped drills on five hosts', { timeout: 300_000 }, () => {
     expect(await cluster.heldFaults()).toEqual([]);
   });
 
-  it('the post-mortem attributes a failover to the drill that caused it', async () => {
+  it('the incident analysis attributes a failover to the drill that caused it', async () => {
     const { clusterId, createdAtUnixMs: fromUnixMs } = await cluster.view();
     const { causes } = await cluster.client.causes.explain({ clusterId, fromUnixMs, toUnixMs: Date.now() });
     const failover = causes.find(({ cause }) => cause === 'failover');
     expect(failover?.evidence[0]?.text).toContain('"Drill maintenance"');
   });
 
-  it('no drill key is left in the database afterwards', async () => {
+  it('no key that a drill has written is left in the database afterwards', async () => {
     const { clusterId } = await cluster.view();
     const all = { prefix: 'synod-drill/', delimiter: null, from: null, limit: 10, asKnownBy: null, revision: null };
     const { entries } = await until('a listing', () => cluster.client.keys.list({ clusterId, ...all }), 60_000);

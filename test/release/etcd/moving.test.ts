@@ -98,7 +98,7 @@ const put = (key: string, value: Uint8Array) =>
   ({ kind: 'put', request: pb.PutRequest.create({ key: Buffer.from(key), value }) }) as const;
 
 describe.skipIf(!hasEtcd || !hasEtcdctl || !existsSync(etcdReleases['3.4'].server))(
-  `snapshots, seed ${seed} (needs etcd and etcdctl)`,
+  `snapshots moved between Synod and etcd, seed ${seed} (needs etcd and etcdctl)`,
   { timeout: 120_000 },
   () => {
     describe.each([
@@ -166,7 +166,7 @@ describe.skipIf(!hasEtcd || !hasEtcdctl || !existsSync(etcdReleases['3.4'].serve
       expect((await (await synod(file)).client.range(asked)).kvs).toEqual((await from.client.range(asked)).kvs);
     });
 
-    test('a raised revision cancels a resumed watch as compacted, and survives an export to etcd', async () => {
+    test('an import that raises the revision cancels a resumed watch as compacted, and the revision survives an export to etcd', async () => {
       const from = await synod();
       await changeAtRandom(from, 100);
       await from.client.put('a', 'kept');
@@ -190,7 +190,7 @@ describe.skipIf(!hasEtcd || !hasEtcdctl || !existsSync(etcdReleases['3.4'].serve
       }
     });
 
-    test('a damaged file is refused with the cause', async () => {
+    test('a damaged snapshot file is refused with the cause', async () => {
       await (await synod()).ctl(`snapshot save ${file}`);
       const whole = readFileSync(file);
       const body = whole.subarray(0, -32);

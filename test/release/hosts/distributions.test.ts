@@ -64,7 +64,7 @@ describe.skipIf(obstacle !== null)(`on a host (skipped: ${obstacle})`, { timeout
   const setUserGroups = (value: 'yes' | 'no') =>
     host.root(`sed -i 's/^USERGROUPS_ENAB.*/USERGROUPS_ENAB ${value}/' /etc/login.defs`);
 
-  it('the synod group is deleted with the last node, even if userdel keeps groups', async () => {
+  it('the Unix group synod is deleted when the last node is uninstalled, even if userdel keeps groups', async () => {
     await setUserGroups('no');
     const destroy = await create('system');
     expect(await group()).toMatch(/^synod:/);
@@ -72,7 +72,7 @@ describe.skipIf(obstacle !== null)(`on a host (skipped: ${obstacle})`, { timeout
     expect(await group()).toBe('');
   });
 
-  it('an existing synod group is refused while it has members, and kept after a destroy', async () => {
+  it('an installation refuses an existing Unix group synod that has members, and destroying the cluster keeps that group', async () => {
     await setUserGroups('yes');
     await host.root('groupadd --gid 777 --users plain synod');
     onTestFinished(async () => void (await host.tryRoot('groupdel synod')));

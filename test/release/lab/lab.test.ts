@@ -11,7 +11,7 @@ const obstacle = labObstacle();
 /** The first lab of a machine builds its root file system. */
 const START_MS = 15 * 60_000;
 
-describe.skipIf(obstacle !== null)(`a lab of three hosts (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
+describe.skipIf(obstacle !== null)(`a test lab of three hosts (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
   let lab: Lab;
 
   beforeAll(async () => {
@@ -130,7 +130,7 @@ describe.skipIf(obstacle !== null)(`a lab of three hosts (skipped: ${obstacle})`
   });
 });
 
-describe.skipIf(obstacle !== null)(`two labs (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
+describe.skipIf(obstacle !== null)(`two test labs (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
   it('cannot reach each other, and leave nothing behind when removed', async () => {
     const [one, two] = await Promise.all([startLab({ hosts: 1 }), startLab({ hosts: [{ kind: 'light' }] })]);
     expect(one.host(1).address).not.toBe(two.host(1).address);

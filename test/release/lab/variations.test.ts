@@ -15,7 +15,7 @@ const obstacle = labObstacle();
 /** The first lab of a machine builds its root file system. */
 const START_MS = 15 * 60_000;
 
-describe.skipIf(obstacle !== null)(`the lab (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
+describe.skipIf(obstacle !== null)(`the test lab (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
   let lab: Lab;
 
   beforeAll(async () => {
@@ -99,7 +99,7 @@ describe.skipIf(obstacle !== null)(`the lab (skipped: ${obstacle})`, { timeout: 
   });
 });
 
-describe.skipIf(obstacle !== null)(`a lab whose owner is killed (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
+describe.skipIf(obstacle !== null)(`a test lab with a dead owner (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
   it('stops at once, and its files are removed when the next lab starts', async () => {
     const name = `orphan-${process.pid}`;
     const code = `import { startLab } from ${JSON.stringify(join(import.meta.dirname, '../../lab/lab.ts'))};

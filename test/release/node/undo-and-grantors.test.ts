@@ -118,7 +118,7 @@ it('the record of who granted each lease survives a crash of all nodes, or is fe
     });
 });
 
-it('a bulk revocation spares a lease that gained a key after the preview, even across a restart', async () => {
+it("a bulk revocation of leases spares one that gained a key after the operator's preview, even across a restart", async () => {
   const cluster = await createTestCluster(3, { snapshotRule });
   onTestFinished(() => cluster.close());
   await cluster.begin();

@@ -133,7 +133,7 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
     expect(fusesOf(readFileSync(binary))[7]).toBe('0');
   });
 
-  describe.skipIf(!canInstall)('installed in a temporary root file system', () => {
+  describe.skipIf(!canInstall)('the Linux packages, installed in a temporary root file system', () => {
     let system: ThrowAwayRoot;
     const leftovers = () => system.run("cd /run/changes; find . -ipath '*synod*' ! -type c");
     /** Rejects unless the application in `folder` has the licences of the unpacked one. */
@@ -146,7 +146,7 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
       return () => system.close();
     });
 
-    it('the deb installs the window and the command line, with every library that they need', async () => {
+    it('the deb installs the desktop application and the command line, with every library that they need', async () => {
       await system.run('dpkg -i /run/packages/*.deb');
       expect(await system.asUser('synod --version')).toBe(version);
       await compareLicences('/opt/Synod');
@@ -164,7 +164,7 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
       expect(wanted.split('\n')).toEqual(expect.arrayContaining(['libasound2', ...needed.split('\n')]));
     }, 120_000);
 
-    it('an ordinary user starts the window and creates a cluster, which outlives an upgrade', async () => {
+    it('an ordinary user starts the desktop application and creates a cluster, which outlives an upgrade', async () => {
       await system.run('setsid Xvfb :1 -nolisten tcp >/dev/null 2>&1 &');
       await until('the display', () => system.run('test -S /tmp/.X11-unix/X1'));
       // Saves the blank first start on this display, which test/release/desktop/graphics.test.ts covers.
@@ -185,7 +185,7 @@ describe.skipIf(obstacle !== '')('the packaged application', () => {
       expect(await leftovers()).toBe('');
     });
 
-    it('the rpm keeps its command after a reinstall, and has the pinned runtimes for hosts', async () => {
+    it('the rpm keeps the synod command after a reinstall, and contains the pinned Node.js runtimes for hosts', async () => {
       await system.run('rpm -i --nodeps /run/packages/*.rpm; rpm --reinstall --nodeps /run/packages/*.rpm');
       expect(await system.asUser('synod --version')).toBe(version);
       const digests = await system.run('find /opt/Synod -name node -type f | xargs openssl dgst -sha256');

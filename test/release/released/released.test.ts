@@ -6,7 +6,7 @@ import { deliberate } from '../../fixtures/released/deliberate.ts';
 import { type Played, play } from '../../fixtures/released/play.ts';
 import { breaksOfRecording } from '../../fixtures/released/recording.ts';
 
-test.skipIf(!isBuilt)('recorded commands end as in the previous release', { timeout: 900_000 }, async () => {
+test.skipIf(!isBuilt)('recorded CLI calls behave as in the previous release', { timeout: 900_000 }, async () => {
   const today: Played[] = [];
   for await (const played of play(lightCommand, 'replay')) today.push(played);
   const meant = Object.fromEntries(deliberate.flatMap(({ calls }) => Object.entries(calls)));

@@ -13,7 +13,7 @@ const obstacle = labObstacle() ?? (missing === undefined ? null : `${missing} is
 const NODES = ['node-1', 'node-2', 'node-3', 'node-4', 'node-5'];
 const PAUSE_MS = 150;
 
-describe.skipIf(obstacle !== null)(`a site behind a bastion (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
+describe.skipIf(obstacle !== null)(`a site behind an SSH bastion (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
   let site: DataCentre;
   const followed: string[] = [];
   const follow = (heading: string) => {
@@ -56,7 +56,7 @@ describe.skipIf(obstacle !== null)(`a site behind a bastion (skipped: ${obstacle
     await expect(site.run(`${handshake} -verify_hostname other.example.com`)).rejects.toThrow('hostname mismatch');
   });
 
-  it('is read, backed up and probed through SSH', async () => {
+  it('has its cluster read, backed up and health-checked through SSH', async () => {
     const [value] = await follow('Read and back up');
     expect(value).toContain('hello');
     await site.run('synod lease list && synod auth status');
@@ -64,7 +64,7 @@ describe.skipIf(obstacle !== null)(`a site behind a bastion (skipped: ${obstacle
     await until('all ports answer', async () => (await relayed()).filter(({ state }) => state === 'ok').length === 5);
   });
 
-  it('loses no acknowledged write while a drill isolates a rack', async () => {
+  it('loses no acknowledged write while a fault drill isolates a rack', async () => {
     const acknowledged: string[] = [];
     const stop = new AbortController();
     const write = async () => {
@@ -96,7 +96,7 @@ describe.skipIf(obstacle !== null)(`a site behind a bastion (skipped: ${obstacle
     expect(report.faults.map(({ title }) => title)).toEqual([expect.stringContaining('node-1 and node-2')]);
   });
 
-  it('is unchanged when the same cluster file is applied again', async () => {
+  it('is unchanged when the same declarative cluster file is applied again', async () => {
     const processes = async () => (await view()).nodes.map(({ service }) => service?.pid);
     const before = await processes();
     const [printed] = await follow('Apply the file again');

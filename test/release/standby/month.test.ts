@@ -23,7 +23,7 @@ import { FIRST, METRICS_PORT, SECOND, SPARE, TwoSites } from './two-sites.ts';
 
 const PASSPHRASE = 'echo a long passphrase |';
 
-test('a standby promoted after a month of changes to its source has the same clients and writes', {
+test('a standby cluster that takes over after a month of changes to its source cluster admits the same clients and has the same writes', {
   timeout: 1_800_000,
 }, async (context) => {
   const missing = [HAPROXY, ETCDCTL].find((path) => !existsSync(path));

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Cost } from '../../run/costs/table.ts';
 import { orderByCost } from '../../run/file-order.ts';
 
-it('the test runner starts long and unmeasured files early, and interleaves idle and busy ones', () => {
+it('the test runner starts slow test files and those of unknown duration early, and interleaves mostly idle with CPU-heavy ones', () => {
   const busy = (wallSeconds: number): Cost => ({ cpuSeconds: wallSeconds, wallSeconds });
   const waiting = (wallSeconds: number): Cost => ({ cpuSeconds: wallSeconds / 10, wallSeconds });
   const costs: Record<string, Cost | undefined> = {

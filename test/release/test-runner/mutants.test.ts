@@ -58,7 +58,7 @@ test.for([
   expect(sandbox.read('subject.ts')).toBe(SOURCE);
 });
 
-test('a sample of mutants depends on the seed, but not on line numbers', async () => {
+test('mutation testing picks its sample of mutants by the seed, regardless of line numbers', async () => {
   const ids = (all: Mutant[], seed: number) => drawSample(all, seed, 5).map(({ id }) => id);
   expect(ids(await listMutants('subject.ts', `\n\n${SOURCE}`), 1)).toEqual(ids(mutants, 1));
   expect(ids(mutants, 2)).not.toEqual(ids(mutants, 1));

@@ -94,7 +94,7 @@ describe('a rerun of the system tests', () => {
     expect(exitCode).toBe(1);
   });
 
-  it('does not count a skipped file as passed, even if skips were allowed', async () => {
+  it('does not count a skipped test file as passed, even if skips were allowed', async () => {
     expect((await run('system', { TROUBLE: 'skips', [ALLOW_SKIPS]: '1' })).exitCode).toBe(0);
     const { printed, exitCode } = await run('system', { TROUBLE: 'skips' });
     expect(printed).toContain(`not run ${TROUBLED}: skipped: a program is missing`);
@@ -102,7 +102,7 @@ describe('a rerun of the system tests', () => {
   });
 });
 
-describe('the release run', () => {
+describe('the test run before a release', () => {
   const lastLines = async (words: string, trouble?: string) => {
     const { printed, exitCode } = await run(words, { TROUBLE: trouble });
     return [...printed.trimEnd().split('\n').slice(-4), exitCode];

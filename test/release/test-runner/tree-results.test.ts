@@ -32,13 +32,13 @@ it.for<[string, () => void]>([
   ['a file is added', () => write('new', '')],
   ['a file is deleted', () => rmSync(join(tree, 'tracked'))],
   ['a file becomes executable', () => chmodSync(join(tree, 'tracked'), 0o755)],
-])('a stored test pass no longer counts after %s', ([, change]) => {
+])('a cached test pass no longer counts after %s', ([, change]) => {
   open().add(PASS);
   change();
   expect(open().pending(['a'])).toEqual(['a']);
 });
 
-it('a stored test pass still counts after git add, and after an ignored file changes', () => {
+it('a cached test pass still counts after git add, and after an ignored file changes', () => {
   write('tracked', 'two');
   open().add(PASS);
   git('add', '.');
@@ -46,12 +46,12 @@ it('a stored test pass still counts after git add, and after an ignored file cha
   expect(open().pending(['a', 'b'])).toEqual(['b']);
 });
 
-it('a stored test pass does not count under other test settings', () => {
+it('a cached test pass does not count under other test settings', () => {
   open().add(PASS);
   expect(open({ SYNOD_CRASH_SECONDS: '600' }).pending(['a'])).toEqual(['a']);
 });
 
-it('a test pass is not stored if the tree has changed during the run', () => {
+it('a test pass is not cached if the working tree has changed during the run', () => {
   const results = open();
   write('tracked', 'two');
   results.add(PASS);
@@ -61,7 +61,7 @@ it('a test pass is not stored if the tree has changed during the run', () => {
   expect(open().pending(['a'])).toEqual(['a']);
 });
 
-it('a test failure is stored even if the tree has changed during the run', () => {
+it('a test failure is stored even if the working tree has changed during the run', () => {
   const results = open();
   write('left by the test', '');
   results.add(FAILURE);
@@ -82,27 +82,27 @@ it('no test result is stored outside a git repository', () => {
   expect(open().pending(['a'])).toEqual(['a']);
 });
 
-it('a torn line in the results file does not lose other results', () => {
+it('a half-written line in the cache of test results does not lose other results', () => {
   open().add(PASS);
   appendFileSync(open().path, '\n{"name":"b","outc');
   open().add({ ...PASS, name: 'c' });
   expect(open().pending(['a', 'b', 'c'])).toEqual(['b']);
 });
 
-it('forgetting the stored test passes keeps the failures', () => {
+it('clearing the cached test passes keeps the recorded failures', () => {
   open().add(FAILURE, PASS);
   open().forgetPasses(['a']);
   expect(open().pending(['a'])).toEqual(['a']);
   expect(open().summarize(['a']).failures).toMatchObject([{ detail: 'why' }]);
 });
 
-it('a pass survives the removal of node_modules', () => {
+it('a cached test pass still counts after node_modules is removed', () => {
   open().add(PASS);
   rmSync(join(tree, 'node_modules'), { recursive: true, force: true });
   expect(open().pending(['a'])).toEqual([]);
 });
 
-describe('after a change', () => {
+describe('with cached test results, after a change', () => {
   const [NODE, ENGINE, CONSOLE, MANUAL, CORE] = [
     'test/system/node/a.test.ts',
     'test/system/engine/a.test.ts',

@@ -19,8 +19,8 @@ beforeEach(async () => {
 });
 afterEach(() => home.clear());
 
-describe('the agent', () => {
-  it('sends hello first, and samples the host even if no node is installed', async () => {
+describe('the agent (the helper that runs on a host over SSH)', () => {
+  it('sends a hello message first, and reports host metrics even if no node is installed', async () => {
     const hello = agent.messages[0];
     expect(hello).toMatchObject({ kind: 'hello', protocolVersion: 1, pid: agent.process.pid });
     const sample = await until('a second sample', () => agent.messages.filter(({ kind }) => kind === 'sample')[1]);
@@ -42,7 +42,7 @@ describe('the agent', () => {
     await until('figures by another agent', () => next.latest(nodeId)?.node?.pid === pid);
   });
 
-  it('exits at once during a start call, and the node still starts', async () => {
+  it('exits at once if it is disconnected while starting a node, and the node still starts', async () => {
     home.addNode(nodeId);
     agent.sendLine(JSON.stringify({ id: 1, call: 'start', params: { nodeId } }));
     await until('the supervisor', () => home.processes('supervise').length === 1);
@@ -67,7 +67,7 @@ describe('the agent', () => {
     await until('its reason', () => agent.stderr.includes('a line is longer than 1048576 bytes'));
   });
 
-  it('drops samples but no replies while its output is not read, and logs how many', async () => {
+  it('drops metric samples but no replies while its output is not read, and logs how many', async () => {
     home.addNode(nodeId);
     await agent.call('start', { nodeId });
     writeFileSync(join(home.nodeDir(nodeId), nodeLayout.logFile), `${'x'.repeat(1000)}\n`.repeat(390));
@@ -85,8 +85,8 @@ describe('the agent', () => {
   });
 });
 
-describe('the agent, for its nodes', () => {
-  it('forwards each event once, including the first one after a restart', async () => {
+describe('the agent (the helper that runs on a host over SSH), for the nodes on its host', () => {
+  it('forwards each node event once, including the first one after a restart', async () => {
     home.addNode(nodeId);
     await agent.call('start', { nodeId });
     const boots = () => agent.messages.flatMap((message) => (message.kind === 'nodeEvents' ? [message.boot] : []));

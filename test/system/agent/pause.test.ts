@@ -25,7 +25,7 @@ afterEach(() => home.clear());
 const node = () => home.recorded(nodeId, 'node');
 const killHolder = () => process.kill(home.processes('pause')[0] as number, 'SIGKILL');
 
-it('the supervisor resumes a paused node when the pause holder and the agent are killed', async () => {
+it('the supervisor resumes a node suspended by fault injection when the helper processes that suspended it are killed', async () => {
   await agent.call('injectFault', { nodeId, lease });
   expect(isProcessSuspended(node())).toBe(true);
   agent.process.kill('SIGKILL');
@@ -36,7 +36,7 @@ it('the supervisor resumes a paused node when the pause holder and the agent are
   await until('a line in its log', () => readFileSync(log, 'utf8').includes('resumed the node'));
 });
 
-it('a pause can be injected again and healed when its holder and the supervisor are gone', async () => {
+it('a node can be suspended by fault injection again, and resumed, after the process that timed its pause and its supervisor are gone', async () => {
   process.kill(home.recorded(nodeId, 'supervisor').pid, 'SIGKILL');
   await agent.call('injectFault', { nodeId, lease });
   killHolder();
@@ -49,7 +49,7 @@ it('a pause can be injected again and healed when its holder and the supervisor 
   expect(isProcessSuspended(node())).toBe(false);
 });
 
-it('a pause is healed even if the heal arrives before the node is suspended', async () => {
+it('an injected pause of a node ends even if the request to end it arrives before the node is suspended', async () => {
   const begun = agent.request('injectFault', { nodeId, lease });
   expect(await agent.call('healFault', { nodeId, faultId })).toEqual({ healed: true });
   await begun;
@@ -57,7 +57,7 @@ it('a pause is healed even if the heal arrives before the node is suspended', as
   expect(isProcessSuspended(node())).toBe(false);
 });
 
-it('a pause is healed by another agent while its holder process is still starting', async () => {
+it('a second host agent can end an injected pause of a node while the process that times the pause is still starting', async () => {
   const other = await home.agent();
   const begun = agent.request('injectFault', { nodeId, lease });
   await until('the holder', () => home.processes('pause').length === 1);
@@ -67,7 +67,7 @@ it('a pause is healed by another agent while its holder process is still startin
   expect(isProcessSuspended(node())).toBe(false);
 });
 
-it('a pause can be injected and healed while the supervisor is unresponsive', async () => {
+it("fault injection can suspend and resume a node while the node's supervisor is unresponsive", async () => {
   const supervisor = home.recorded(nodeId, 'supervisor').pid;
   process.kill(supervisor, 'SIGSTOP');
   try {
@@ -79,7 +79,7 @@ it('a pause can be injected and healed while the supervisor is unresponsive', as
   }
 });
 
-it('a pause is refused, with advice, for a node that another program has suspended', async () => {
+it('injecting a pause is refused, with advice, for a node that another program has suspended', async () => {
   const { pid } = node();
   process.kill(pid, 'SIGSTOP');
   await until('the stop', () => isProcessSuspended(node()));

@@ -103,7 +103,7 @@ function eventsOf(nodeId: string): NodeEvent[] {
   return agent.messages.flatMap((each) => (each.kind === 'nodeEvents' && each.nodeId === nodeId ? each.events : []));
 }
 
-it('the agent starts three nodes at once, samples them, and forwards their events in order', async () => {
+it('the host agent starts three nodes at once, collects their metrics, and forwards their events in order', async () => {
   expect(agent.messages[0]).toMatchObject({ kind: 'hello', version: packageJson.version });
   const states = await Promise.all(nodeIds.map((nodeId) => agent.call('start', { nodeId })));
   expect(states.map(({ state }) => state)).toEqual(['running', 'running', 'running']);
@@ -116,7 +116,7 @@ it('the agent starts three nodes at once, samples them, and forwards their event
   );
 });
 
-it('the agent transfers leadership to the requested node', async () => {
+it('the host agent transfers leadership to the requested node', async () => {
   // On a very busy machine the lead may move by itself between the sample and the call: then the next one is asked.
   const target = await until('a hand-over', async () => {
     const { nodeId, memberSlot } = await until('a leader', leader);
@@ -129,7 +129,7 @@ it('the agent transfers leadership to the requested node', async () => {
   await until('the new leader in a sample', () => leader()?.memberSlot === target);
 });
 
-it('the agent cuts a link, counts the dropped messages, and heals it', async () => {
+it('the host agent cuts the link between two nodes, counts the dropped messages, and restores the link', async () => {
   const { nodeId, memberSlot } = await until('a leader', leader);
   const to = (memberSlot % nodeIds.length) + 1;
   const fault: FaultOf<'partition'> = { kind: 'partition', links: [{ from: memberSlot, to }] };
@@ -142,7 +142,7 @@ it('the agent cuts a link, counts the dropped messages, and heals it', async () 
   expect(await agent.call('listFaults', { nodeId })).toEqual({ faults: [], isComplete: true });
 });
 
-describe('a paused node', () => {
+describe('a node suspended by fault injection', () => {
   const leaseOf = (nodeId: string, ttlMs: number) => {
     const fault = { kind: 'pause' } as const;
     return { nodeId, lease: { faultId: 'f-bbbbbbbb', ttlMs, fault } };
@@ -151,7 +151,7 @@ describe('a paused node', () => {
   const answers = (nodeId: string, pid: number) =>
     until(`process ${pid} of ${nodeId} answers`, () => figures(nodeId)?.pid === pid);
 
-  it('stops responding, loses leadership, and resumes when it is healed', async () => {
+  it('stops responding, loses leadership, and resumes when the fault is lifted', async () => {
     const { nodeId, pid } = await until('a leader', leader);
     const held = await pause(nodeId, 60_000);
     expect(held).toMatchObject({ fault: { kind: 'pause' }, droppedMessages: 0 });
@@ -171,7 +171,7 @@ describe('a paused node', () => {
     await until('the end of its holder', () => home.processes('pause').length === 0);
   });
 
-  it('resumes at the deadline even if the agent was killed', async () => {
+  it('resumes when the fault expires, even if the host agent that injected it was killed', async () => {
     const { nodeId, pid } = await until('a leader', leader);
     const other = await home.agent(bundle);
     const pausedAtMs = performance.now();
@@ -183,7 +183,7 @@ describe('a paused node', () => {
     expect(performance.now() - pausedAtMs).toBeGreaterThan(2000);
   });
 
-  it('resumes when its pause holder gets SIGTERM, as in a host shutdown', async () => {
+  it('resumes when the process that times the pause gets SIGTERM, as in a host shutdown', async () => {
     const { nodeId, pid } = await until('a leader', leader);
     await pause(nodeId, 60_000);
     // Until then, the newest sample is from before the pause, and shows the node as answering.
@@ -225,7 +225,7 @@ it('a killed leader is restarted by its supervisor and catches up', async () => 
   expect(service).toMatchObject({ state: 'running', restarts: restarts + 1 });
 });
 
-it('a node keeps running when its supervisor is killed, and a start gives it a new one', async () => {
+it('a node keeps running when its supervisor is killed, and a start request gives it a new supervisor', async () => {
   const nodeId = nodeIds[0] as string;
   const { pid } = await until('its figures', () => figures(nodeId));
   process.kill(home.recorded(nodeId, 'supervisor').pid, 'SIGKILL');

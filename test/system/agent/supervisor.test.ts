@@ -60,7 +60,7 @@ function upgradeTo(release: string): void {
   writeFileSync(join(home.nodeDir(nodeId), nodeLayout.launch), JSON.stringify({ runtime: process.execPath, release }));
 }
 
-it('a restart replaces the supervisor only if the release has changed', async () => {
+it('restarting a node also replaces its supervisor process only if the installed release has changed', async () => {
   await agent.call('start', { nodeId });
   const release = join(home.path, 'next.mjs');
   copyFileSync(standInRelease, release);
@@ -159,7 +159,7 @@ it('the supervisor does not restart a node that exits with a bad configuration',
   expect(lines.filter((line) => line.includes('"name":"stand-in"') && line.includes('behaviour'))).toHaveLength(1);
 });
 
-it('the supervisor reports a missing runtime, and rereads the launch file at each start', async () => {
+it("the supervisor reports a missing Node.js runtime, and rereads the node's launch settings at each start", async () => {
   const launchPath = join(home.nodeDir(nodeId), nodeLayout.launch);
   const launch = readFileSync(launchPath, 'utf8');
   writeFileSync(launchPath, JSON.stringify({ runtime: '/nowhere/node', release: '/nowhere/synod-node.cjs' }));
@@ -168,7 +168,7 @@ it('the supervisor reports a missing runtime, and rereads the launch file at eac
   await agent.call('start', { nodeId });
 });
 
-it('a new supervisor adopts the node of a killed one, and never starts a second', async () => {
+it('a new supervisor takes over the running node of a killed supervisor, and never starts a second node process', async () => {
   const { pid } = await agent.call('start', { nodeId });
   process.kill(home.recorded(nodeId, 'supervisor').pid, 'SIGKILL');
   const orphan = await until('the loss in a sample', () => {
@@ -193,7 +193,7 @@ it('the supervisor finds a running node by its command line if its pid file is d
   expect(home.processes('run')).toEqual([pid]);
 });
 
-it('a stop that reaches a supervisor during its start-up still stops the running node', async () => {
+it('a stop request that reaches a supervisor during its start-up still stops the running node', async () => {
   const { pid } = await agent.call('start', { nodeId });
   process.kill(home.recorded(nodeId, 'supervisor').pid, 'SIGKILL');
   // Without the note of its pid the node is found by a search, which takes a while.
@@ -211,7 +211,7 @@ it('a stop that reaches a supervisor during its start-up still stops the running
   expect(home.processes()).toEqual([]);
 });
 
-it('the agent stops a node whose supervisor was killed', async () => {
+it('the host agent stops a node whose supervisor was killed', async () => {
   await agent.call('start', { nodeId });
   process.kill(home.recorded(nodeId, 'supervisor').pid, 'SIGKILL');
   expect(await agent.call('stop', { nodeId })).toMatchObject({ state: 'stopped', reason: null });
@@ -230,14 +230,14 @@ it('a node that was killed together with its supervisor is reported as failed, n
   ]);
 });
 
-it('a supervisor that runs but does not listen yet is not reported as killed', async () => {
+it('a supervisor that runs but does not listen on its socket yet is not reported as killed', async () => {
   // This process stands in for a supervisor that has recorded its pid and still searches for its node.
   const self = identifyProcess(process.pid) as ProcessIdentity;
   writePidFile(home.nodeDir(nodeId), 'supervisor', self);
   expect((await agent.call('nodes', {})).nodes).toMatchObject([{ state: 'stopped', reason: null }]);
 });
 
-it('concurrent starts by several agents result in one supervisor and one node', async () => {
+it('concurrent start requests from several host agents result in one supervisor and one node process', async () => {
   const others = await Promise.all([home.agent(), home.agent()]);
   const states = await Promise.all([agent, ...others].map((each) => each.call('start', { nodeId })));
   expect(new Set(states.map(({ pid }) => pid)).size).toBe(1);

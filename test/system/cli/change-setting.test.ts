@@ -58,7 +58,7 @@ test('"configure --apply" asks once at a terminal, and audits the old and the ne
   ]);
 });
 
-test('the backup interval cannot be applied together with other backup settings', LONG, async () => {
+test('the CLI refuses to apply a new backup interval together with other backup settings', LONG, async () => {
   await run('backup configure orders --backup-every 2h --keep 3d --apply --yes', 2);
   await run('backup configure orders --keep 3d');
   await run('backup configure orders --backup-every 2h --apply --yes');
@@ -70,7 +70,7 @@ test('the backup interval cannot be applied together with other backup settings'
   ]);
 });
 
-test('an apply that is stopped with Ctrl-C is audited as cancelled', LONG, async () => {
+test('the audit log records a settings change as cancelled if Ctrl-C stops it while it is applied', LONG, async () => {
   await run('cluster configure orders --heartbeat 60');
   const applying = atTerminal('cluster apply orders');
   await applying.answer(QUESTION, 'yes\r');

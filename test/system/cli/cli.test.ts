@@ -50,7 +50,7 @@ describe.skipIf(!isBuilt)('the synod command line', () => {
     rmSync(folder, { recursive: true });
   }, 60_000);
 
-  it('creates lab hosts and a cluster on them', async () => {
+  it('creates local test hosts and a cluster on them', async () => {
     await succeeds('lab', 'up', '--hosts', '3');
     expect((await succeeds('host', 'list'))['hosts']).toHaveLength(3);
     // The limit on a sync follows from the timeout, and other tests write to the same disk.
@@ -86,7 +86,7 @@ describe.skipIf(!isBuilt)('the synod command line', () => {
     expect((await status()).nodes.every((node) => ['leader', 'follower'].includes(node.condition))).toBe(true);
   }, 90_000);
 
-  it('injects slow links in the shape of a named partition', async () => {
+  it('injects network delays on the links that a named partition pattern would cut', async () => {
     await openConsole();
     await succeeds('fault', 'inject', 'slow-links', '--partition', 'chain', '--delay', '5', '--yes');
     const [slow] = (await succeeds('fault', 'list'))['faults'] as unknown[];
@@ -163,7 +163,7 @@ describe.skipIf(!isBuilt)('the synod command line', () => {
     expect(lines).toHaveLength(5);
   }, 60_000);
 
-  it('watches the status during other commands, and has an exit code for stopped writes', async () => {
+  it('watches the status during other commands, and signals by exit code that the cluster accepts no writes', async () => {
     const watching = startSynod(['--state', stateDir, 'cluster', 'status', 'orders', '--watch']);
     let told = '';
     watching.process.stdout?.on('data', (text: Buffer) => (told += text));
@@ -185,7 +185,7 @@ describe.skipIf(!isBuilt)('the synod command line', () => {
     await succeeds('node', 'start', 'node-2');
   }, 90_000);
 
-  it('watches the status through a running console, and reports when that console stops', async () => {
+  it('watches the status through a running console server, and reports when that server stops', async () => {
     const serving = startSynod(['--state', stateDir, '--json', 'serve']);
     await serving.firstObject;
     const watch = async () => {
@@ -306,7 +306,7 @@ describe.skipIf(!isBuilt)('the synod command line', () => {
     expect((await status()).nodes).toHaveLength(2);
   }, 60_000);
 
-  it('removes the cluster from its hosts, and then the hosts', async () => {
+  it('removes the cluster from its hosts, and then removes the local test hosts', async () => {
     await succeeds('cluster', 'destroy', 'orders', '--confirm', 'orders');
     for (const host of ['host-1', 'host-2', 'host-3'])
       expect(readdirSync(join(stateDir, 'lab', host)).filter((name) => name === '.synod')).toEqual([]);

@@ -40,7 +40,7 @@ const shells = {
   },
 } as const;
 
-describe.runIf(noTerminals === '')('the Tab key', () => {
+describe.runIf(noTerminals === '')('shell completion with the Tab key', () => {
   const folder = mkdtempSync(join(tmpdir(), 'sy-tab-'));
   const stateDir = join(folder, 'state');
   beforeAll(() => {

@@ -55,7 +55,7 @@ describe.runIf(noTerminals === '')('confirmation of risky commands', { timeout: 
     expect(await run('kv', 'get', 'motd')).toMatchObject({ code: 0 });
   });
 
-  it('a command that is refused anyway does not ask first', async () => {
+  it('a command that would be refused anyway does not ask for confirmation first', async () => {
     const { code, said } = await run('host', 'remove', 'host-1', '--gone');
     expect({ code, said }).toEqual({ code: 1, said: expect.stringContaining('host-1 runs node-1') as string });
   });
@@ -75,7 +75,7 @@ describe.runIf(noTerminals === '')('confirmation of risky commands', { timeout: 
     await run('node', 'start', 'node-1');
   }, 120_000);
 
-  it('apply --plan and a repeated create ask before they restart the only voter, and warn a script', async () => {
+  it('"apply --plan" and a repeated "create" ask before they restart the only voter, and only warn when run from a script', async () => {
     const creating = ['cluster', 'create', 'orders', '--hosts', 'host-1'];
     const choose = (heartbeat: string) =>
       run('cluster', 'configure', 'orders', '--heartbeat', heartbeat, '--election-timeout', '900');
@@ -109,7 +109,7 @@ describe.runIf(noTerminals === '')('confirmation of risky commands', { timeout: 
     expect(readdirSync(folder)).not.toEqual([]);
   }, 120_000);
 
-  it('a CA rotation pauses with both CAs, also through a renewal, until a confirmed --finish', async () => {
+  it('a CA rotation keeps trusting the old and the new CA, even through a certificate renewal, until --finish is confirmed', async () => {
     const stateAfter = async (...options: string[]) => {
       const { code } = await run('cluster', 'rotate-certificates', 'orders', ...options);
       const { clusters } = (await run('cluster', 'status', 'orders')).result as { clusters: ClusterView[] };
@@ -122,7 +122,7 @@ describe.runIf(noTerminals === '')('confirmation of risky commands', { timeout: 
     expect(await stateAfter('--authority', '--finish')).toEqual([0, null]);
   }, 180_000);
 
-  it('a command runs if its question is answered with yes or the name', async () => {
+  it('a risky command runs once its confirmation prompt is answered with yes or with the requested name', async () => {
     for (const [typed, ...words] of [
       ['yes\r', 'kv', 'del', 'motd'],
       ['yes\r', 'node', 'stop', 'node-1'],

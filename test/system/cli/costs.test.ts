@@ -51,7 +51,7 @@ function expectLight({ files, schemas }: Counts, maxFiles: number): void {
 }
 
 it.for([0, 70, 101, 250])(
-  'the launcher prints the same help as the program, at %s columns (0: no terminal)',
+  'the launcher script prints the same help as the main program, at %s columns (0: no terminal)',
   (columns) => {
     const terminal = `data:text/javascript,Object.assign(process.stdout,{isTTY:${columns > 0},columns:${columns}})`;
     const env = { ...process.env, NODE_OPTIONS: `--import ${terminal}` };
@@ -60,20 +60,20 @@ it.for([0, 70, 101, 250])(
   },
 );
 
-it('--help needs one process, and only the files of the launcher', () => {
+it('--help starts only one process, and loads only the small launcher instead of the main program', () => {
   const file = join(folder, 'help.json');
   execFileSync(process.execPath, [launcher, '--help'], { env: { ...process.env, ...countingTo(file) } });
   expect(countsIn(file).map(({ files }) => files.length)).toEqual([3]);
 });
 
-it('the help of a command loads neither the engine, nor the schemas, nor the code for connections', async () => {
+it("a command's --help loads neither the management engine, nor the schemas, nor the connection code", async () => {
   const counts = await run('kv get --help');
   expectLight(counts, 24);
   expect(counts.builtins).toContain('fs');
   for (const name of ['crypto', 'tls', 'http', 'child_process', 'sqlite']) expect(counts.builtins).not.toContain(name);
 });
 
-describe('the SSH connections and loaded code with two clusters', () => {
+describe("the CLI's SSH connections and loaded code, with two clusters", () => {
   const synod = commandsIn(folder);
   let hosts: { name: string; address: string; port: number }[] = [];
   const sshTo = ({ connections }: Counts) =>
@@ -107,14 +107,14 @@ describe('the SSH connections and loaded code with two clusters', () => {
     expect(sshTo(await run(line))).toEqual(['host-1']);
   });
 
-  it('the status of the fleet connects once to each host', async () => {
+  it('the status of all clusters connects once to each host', async () => {
     const counts = await run('status');
     expect(sshTo(counts)).toEqual(['host-1', 'host-2']);
     expect(counts.schemas).toBeGreaterThan(1000);
   });
 
   it.for(['status b', 'history status'])(
-    '"%s" makes the engine of another command connect to more hosts',
+    '"%s" reuses the background process of a running command, which then connects to more hosts',
     async (line) => {
       const first = start('status a --watch');
       await first.firstObject;
@@ -124,7 +124,7 @@ describe('the SSH connections and loaded code with two clusters', () => {
     },
   );
 
-  it("a command that uses a running console loads little, and ignores another cluster's dead host", async () => {
+  it("a command that goes through a running console server loads little code, and ignores another cluster's dead host", async () => {
     const { address } = hosts[1]!;
     const dead = createServer((socket) => socket.destroy()).listen(0, address);
     onTestFinished(() => void dead.close());

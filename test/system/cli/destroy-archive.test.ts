@@ -41,7 +41,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-it('destroy lists unarchived revisions if the destination is gone, and backs up if it is empty', async () => {
+it('destroying a cluster lists the unarchived revisions if the backup destination is gone, and takes a backup if it is empty', async () => {
   const store = await createWithArchive('orders', 'host-1,host-2,host-3');
   renameSync(store, `${store}.away`);
   await put('first');
@@ -55,7 +55,7 @@ it('destroy lists unarchived revisions if the destination is gone, and backs up 
   expect(await restorableRevision(store)).toBe(last);
 });
 
-it('destroy refuses a stopped cluster whose last revision is not archived', async () => {
+it('destroying a stopped cluster is refused if its last revision is not in the backup archive', async () => {
   const store = await createWithArchive('stopped', 'host-1');
   renameSync(store, `${store}.away`);
   writeFileSync(store, 'not a directory');
@@ -71,7 +71,7 @@ it('destroy refuses a stopped cluster whose last revision is not archived', asyn
   expect(await restorableRevision(store)).toBe(last);
 });
 
-it('destroy leaves a restorable backup even if the earlier backups are damaged', async () => {
+it('destroying a cluster leaves a restorable backup even if the earlier backups are damaged', async () => {
   const store = await createWithArchive('damaged', 'host-1');
   await put('last');
   for (const file of globSync('*.backup', { cwd: store })) truncateSync(join(store, file), 600);
@@ -81,7 +81,7 @@ it('destroy leaves a restorable backup even if the earlier backups are damaged',
   await synod('cluster destroy back --confirm back');
 });
 
-it('destroy skips the archive check for a cluster that has backups but archives no log', async () => {
+it('destroying a cluster does not check for unarchived writes if it has backups but no log archiving', async () => {
   const store = join(folder, 'plain');
   mkdirSync(store);
   await synod('cluster create plain --hosts host-1 --record-changes off');
@@ -91,7 +91,7 @@ it('destroy skips the archive check for a cluster that has backups but archives 
   expect(await synod('cluster destroy plain --confirm plain')).not.toContain('Check the archive');
 });
 
-it('destroy with --accept-loss works without the backup destination, and says what is lost', async () => {
+it('destroying a cluster with --accept-loss works without the backup destination, and says what is lost', async () => {
   rmSync(await createWithArchive('lost', 'host-1'), { recursive: true });
   const last = await put('last');
   expect(await synod('cluster destroy lost --confirm lost --accept-loss')).toMatch(

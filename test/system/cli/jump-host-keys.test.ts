@@ -43,7 +43,7 @@ function advised({ nextStep }: Failure): string[] {
 }
 
 it.skipIf(!isBuilt)(
-  'an import names the jump host with the unknown key, and the advised commands add the host',
+  'a host import names the jump host with the unknown key, and the advised commands add the host',
   async () => {
     const { ok, results } = await synod('host', 'import', '--all');
     const first = results?.find(({ alias }) => alias === 'behind')?.failure;

@@ -14,7 +14,7 @@ const tlsSchema = z.object({ ca: z.string(), cert: z.string(), key: z.string() }
 const accessSchema = z.object({ endpoints: z.array(z.string()), tls: tlsSchema });
 const LARGE = 'x'.repeat(100_000);
 
-describe.skipIf(!isBuilt || !hasEtcdctl)('with only --yes (needs etcdctl)', { timeout: 240_000 }, () => {
+describe.skipIf(!isBuilt || !hasEtcdctl)('the CLI with only --yes (needs etcdctl)', { timeout: 240_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-lockouts-'));
   const commands = commandsIn(folder);
   const synod = async (line: string, exitCode = 0) => {
@@ -68,7 +68,7 @@ describe.skipIf(!isBuilt || !hasEtcdctl)('with only --yes (needs etcdctl)', { ti
     expect(await status()).not.toContain('settingsDiffer');
   });
 
-  it('a user change is refused only if it takes access from a client, even an idle watcher', async () => {
+  it('changing an etcd user is refused only if that takes access from a client, even an idle watcher', async () => {
     await synod('auth role add app --yes');
     await synod('auth role grant-permission app readwrite feed/ --prefix --yes');
     await synod('auth user add operator --role app --yes');
@@ -107,7 +107,7 @@ describe.skipIf(!isBuilt || !hasEtcdctl)('with only --yes (needs etcdctl)', { ti
     await synod('auth user grant-role operator app --yes');
   });
 
-  it('a cluster file that moves every node to another client port is refused', async () => {
+  it('a declarative cluster file that moves every node to another client port is refused', async () => {
     const path = join(folder, 'orders.yaml');
     const { text } = z.object({ text: z.string() }).parse((await synod('cluster file orders')).result);
     writeFileSync(path, `client-port: 23790\n${text.replace(/^ *client-port:.*\n/gm, '')}`);

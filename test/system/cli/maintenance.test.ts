@@ -12,7 +12,7 @@ import { localMachineIdentity } from '../../../electron/engine/state/computer/id
 import { until } from '../../fixtures/until.ts';
 import { commandsIn } from '../../fixtures/cli/synod.ts';
 
-test("this computer's identity matches its host facts, so that a reboot can refuse it", () => {
+test("this computer's identity matches what the host inspection reports for it, so that the CLI can refuse to reboot its own machine", () => {
   const { stdout } = spawnSync('/bin/sh', { input: hostFactsScript({ address: '127.0.0.1' }, null), encoding: 'utf8' });
   const { place, facts } = parseHostFacts(stdout, { host: 'here', nowUnixMs: 0 });
   expect(place.bootId).not.toBeNull();
@@ -23,7 +23,9 @@ test("this computer's identity matches its host facts, so that a reboot can refu
   });
 });
 
-test('one host at a time is in maintenance, by console or on-host command', { timeout: 240_000 }, async () => {
+test('only one host at a time can be in maintenance, whether that is requested from the console or on the host itself', {
+  timeout: 240_000,
+}, async () => {
   const place = mkdtempSync(join(tmpdir(), 'sy-mnt-'));
   const commands = commandsIn(place);
   const run = async (line: string, code = 0) => {

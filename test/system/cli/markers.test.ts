@@ -215,7 +215,7 @@ async function searchBackups(site: MarkedSite, s3: StrictS3): Promise<void> {
   expect.soft(Buffer.concat(decrypted).includes(late), 'the archive has the last write').toBe(true);
 }
 
-it('the marker search finds a marker at any offset of compressed or encoded text, and no other', () => {
+it("the leak check's search finds a planted marker string at any offset of compressed or encoded text, and no other marker", () => {
   const marker = 'zqcontrolvalue';
   const encoded = ['', 'a', 'ab'].flatMap((before) => {
     const bytes = Buffer.from(`${before}${marker}!`);

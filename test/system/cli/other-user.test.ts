@@ -27,7 +27,7 @@ const mayBecomeUser =
 
 if (!mayBecomeUser) it('skipped: needs root, and a checkout that other users can read', ({ skip }) => skip());
 
-describe.runIf(mayBecomeUser)("a command run by root on another user's state directory", { timeout: 60_000 }, () => {
+describe.runIf(mayBecomeUser)("the CLI, run by root on another user's state directory", { timeout: 60_000 }, () => {
   let folder = '';
   let home = '';
   let state = '';
@@ -68,7 +68,7 @@ describe.runIf(mayBecomeUser)("a command run by root on another user's state dir
     );
   });
 
-  it("uses the user's console as that user, and the audit log names who ran sudo", async () => {
+  it("connects to the user's running console as that user, and the audit log names who ran sudo", async () => {
     const env = { PATH: process.env['PATH'], HOME: home };
     const serving = spawn(process.execPath, [script, '--state', state, 'serve'], { uid: USER, gid: USER, env });
     const exited = once(serving, 'exit');
@@ -97,7 +97,7 @@ describe.runIf(mayBecomeUser)("a command run by root on another user's state dir
     expect(String(spawnSync('sh', [...line, '--out', '/dev/stdout']).stdout)).toContain('# EOF');
   });
 
-  it('creates the default directory for the user under sudo -E', () => {
+  it('creates the default state directory for the user under sudo -E', () => {
     expect(synod(['lab', 'status'], { env: { HOME: home, SUDO_UID: String(USER) } })).toMatchObject({ code: 0 });
     expect(readdirSync(join(home, '.local/state/synod'))).toContain('fleet.db');
     expect(notOfUser()).toEqual([]);
@@ -123,7 +123,7 @@ describe.runIf(mayBecomeUser)("a command run by root on another user's state dir
     },
   );
 
-  it('refuses a root-owned fleet database, and advises a chown that works', () => {
+  it('refuses a root-owned database of hosts and clusters, and advises a chown that works', () => {
     writeFileSync(join(state, 'fleet.db'), '', { mode: 0o600 });
     const { code, said } = synod(['--state', state, 'ca', 'list']);
     expect([code, readdirSync(state)]).toEqual([1, ['fleet.db']]);

@@ -49,7 +49,7 @@ function isRunning(pid: number): boolean {
 }
 
 test.runIf(hasReleased())(
-  'an upgrade from 0.1.0 resumes after kills, and disturbs no other cluster on its hosts',
+  'an upgrade from 0.1.0 resumes after the CLI is killed, and disturbs no other cluster on its hosts',
   { timeout: 900_000 },
   async () => {
     const first = await labOfRelease('0.1.0');

@@ -10,16 +10,16 @@ import { Company } from '../../fixtures/company-ca.ts';
 import { CTRL_D, noTerminals, synodAtTerminal } from './at-terminal.ts';
 import { isBuilt, root } from '../../fixtures/cli/synod.ts';
 
-it('a log entry is printed as one line with its host and cause', () => {
+it('the CLI prints a diagnostic log entry as one line with its host and cause', () => {
   const line = { level: 40, time: 1, host: 'db1', failure: 'it said nothing for 10 s', msg: 'agent lost' };
   expect(formatLogLine(JSON.stringify(line))).toBe('synod: db1: agent lost: it said nothing for 10 s');
 });
 
-describe.runIf(noTerminals === '')('at a terminal', () => {
+describe.runIf(noTerminals === '')('the CLI at a terminal', () => {
   const folder = mkdtempSync(join(tmpdir(), 'sy-out-'));
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  it('kv put says that it waits for the value', async () => {
+  it('"kv put" says that it is waiting for the value to be typed', async () => {
     const putting = synodAtTerminal(['kv', 'put', 'a'], { SYNOD_STATE: folder, HOME: folder });
     await putting.answer('Type the value of a', `one\n${CTRL_D}`);
     const { code, shown } = await putting.ended;
@@ -56,7 +56,7 @@ describe.runIf(noTerminals === '')('at a terminal', () => {
 });
 
 describe.runIf(isBuilt && process.platform !== 'win32')(
-  'a command with unusual arguments, outputs or state directories',
+  'a CLI command with unusual arguments, outputs or state directories',
   () => {
     const folder = mkdtempSync(join(tmpdir(), 'sy-out-'));
     afterAll(() => rmSync(folder, { recursive: true }));

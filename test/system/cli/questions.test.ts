@@ -21,7 +21,7 @@ const WRONG = 'wrong-Horse-8';
 
 it.for(noTerminals === '' ? [] : [noTerminals])('skipped: %s', (_reason, { skip }) => skip());
 
-describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
+describe.runIf(noTerminals === '')('the CLI at a terminal', { timeout: 60_000 }, () => {
   let folder: string;
   let host: AskingHost | null;
   let home: string;
@@ -109,7 +109,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       expect(await hostNames()).toEqual([]);
     });
 
-    it('also ends the launcher with exit code 130 at Ctrl-C', async () => {
+    it('also exits with code 130 at Ctrl-C when the CLI was started through its launcher', async () => {
       const launcher = [process.execPath, join(root, 'electron/cli/launch.js')];
       const words = ['host', 'add', 'db1', '--address', '127.0.0.1', '--port', String(host?.port), '--user', 'ops'];
       const adding = synodAtTerminal(words, environment(), launcher);
@@ -137,7 +137,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       expect(await asked(...words)).toMatchObject({ ok: false, error: { kind: 'hostKeyUnknown' } });
     });
 
-    it('is not reached if the key file is missing, and the hint repeats "host add"', async () => {
+    it('is not reached if the SSH key file is missing, and the hint repeats "host add"', async () => {
       const words = ['host', 'add', 'db1', '--address', '127.0.0.1', '--port', String(host?.port), '--user', 'ops'];
       const nextStep = expect.stringMatching(/\nTo use another key file: synod .*host add db1 .* ops --key FILE$/);
       expect(await asked(...words, '--key', join(folder, 'none'))).toMatchObject({ error: { nextStep } });
@@ -169,7 +169,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
       expect(await hostNames()).toEqual([]);
     });
 
-    it('also appears in an open console, and the first answer closes both', async () => {
+    it('also appears in an open web console, and the first answer closes both prompts', async () => {
       const serving = startSynod(['serve', '--json'], environment());
       await serving.firstObject;
       const adding = login();
@@ -276,7 +276,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
     });
   });
 
-  describe('the prompt to fix a failed host check', () => {
+  describe('the prompt to fix a problem found by the host readiness check', () => {
     const check = () => synod('host', 'check', 'db1', '--fix', 'clock service');
     const isDone = () => existsSync(join(folder, 'host', 'enabled'));
     beforeEach(async () => {
@@ -321,7 +321,7 @@ describe.runIf(noTerminals === '')('at a terminal', { timeout: 60_000 }, () => {
     });
   });
 
-  describe('the passphrase of exported keys', { timeout: 60_000 }, () => {
+  describe('the passphrase of exported CA keys', { timeout: 60_000 }, () => {
     let place: string;
     const state = () => ['--json', '--state', join(place, 'state')];
     const at = (...args: string[]) => synodAtTerminal([...state(), 'cluster', ...args], environment());

@@ -25,7 +25,7 @@ const COMMAND = /^ *synod /;
 
 it.for(noTerminals === '' ? [] : [noTerminals])('skipped: %s', (_reason, { skip }) => skip());
 
-describe.runIf(noTerminals === '').each([80, 100])('the output at %i columns', { timeout: 180_000 }, (columns) => {
+describe.runIf(noTerminals === '').each([80, 100])('the CLI output at %i columns', { timeout: 180_000 }, (columns) => {
   let place: string;
   let lab: ReturnType<typeof commandsIn>;
   let commands: ReturnType<typeof commandsIn>;
@@ -101,7 +101,7 @@ describe.runIf(noTerminals === '').each([80, 100])('the output at %i columns', {
     rmSync(place, { recursive: true });
   }, 120_000);
 
-  it('of a host check has the verdict first, and one table for all hosts', async () => {
+  it('of a host readiness check has the overall result first, and one table for all hosts', async () => {
     const { lines } = await record('host check db1 db2 db3', { varies: true });
     expect(lines[0]).toMatch(/^You can go on: /);
     expect(lines.filter((line) => line.startsWith('verdict '))).toHaveLength(1);
@@ -114,7 +114,7 @@ describe.runIf(noTerminals === '').each([80, 100])('the output at %i columns', {
     expect(lines.length).toBeLessThanOrEqual(8);
   });
 
-  it('of a healthy status has at most 10 lines, and ballots with --verbose', async () => {
+  it('of a healthy status has at most 10 lines, and shows Paxos ballots with --verbose', async () => {
     // A busy machine must not cause elections, which would change what the later commands say.
     await succeeds('cluster configure orders --election-timeout 2000 --apply --yes');
     await succeeds('backup test orders');
@@ -138,7 +138,7 @@ describe.runIf(noTerminals === '').each([80, 100])('the output at %i columns', {
     expect((await record('node restart node-2')).lines).toHaveLength(1);
   });
 
-  it('of the status has one next step while a host is dead, and during an outage', async () => {
+  it('of the status advises one next step while a host is dead, and during an outage', async () => {
     await addresses.cutPower('host-3');
     await statusIs(/^Ready for writes, but node-3 does not respond\.$/, ({ wayOut }) =>
       /db3 is up/.test(wayOut?.nextStep ?? ''),
@@ -164,7 +164,7 @@ describe.runIf(noTerminals === '').each([80, 100])('the output at %i columns', {
     await succeeds('node start node-2');
   });
 
-  it('of a replacement says what is left, and names the step at which the cleanup fails', async () => {
+  it('of a node replacement says what is left on the old host, and names the step at which the cleanup fails', async () => {
     await statusIs(/^Ready for writes/, ({ quorum }) => quorum.working === 2);
     const { lines } = await record('cluster replace-node orders node-3 db4 --yes');
     expect(lines[0]).toMatch(/^node-4 on db4 has replaced node-3/);

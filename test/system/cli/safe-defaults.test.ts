@@ -10,7 +10,7 @@ import { until } from '../../fixtures/until.ts';
 
 const accessSchema = z.object({ endpoints: z.array(z.string()), tls: z.object({ ca: z.string() }) });
 
-describe.skipIf(!isBuilt)('with default settings', { timeout: 240_000 }, () => {
+describe.skipIf(!isBuilt)('a cluster with default settings', { timeout: 240_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-defaults-'));
   const file = join(folder, 'early.backup');
   const commands = commandsIn(folder);
@@ -38,7 +38,7 @@ describe.skipIf(!isBuilt)('with default settings', { timeout: 240_000 }, () => {
     rmSync(folder, { recursive: true });
   });
 
-  it("replacing a node moves the only copy of a backup, and revokes the old node's access", async () => {
+  it("replacing a node first moves a backup that only this node holds, and revokes the old node's access", async () => {
     await synod('backup test orders');
     const [backup = ''] = onHosts('data/backups/*.backup');
     const content = readFileSync(backup);
@@ -76,7 +76,7 @@ describe.skipIf(!isBuilt)('with default settings', { timeout: 240_000 }, () => {
     expect(await admitsRemoved()).toEqual([false, false, false]);
   });
 
-  it('removing the node with the last copy of set-aside data needs --accept-loss', async () => {
+  it('removing the node with the last copy of the data from before a restore needs --accept-loss', async () => {
     for (const path of onHosts('data/generation-1').filter((one) => !one.includes('host-3')))
       rmSync(path, { recursive: true });
     const { result } = await synod('cluster remove-node orders node-3 --yes', 1);
@@ -86,7 +86,7 @@ describe.skipIf(!isBuilt)('with default settings', { timeout: 240_000 }, () => {
     await synod('cluster remove-node orders node-3 --yes --accept-loss');
   });
 
-  it('a second restore of one backup starts above the revisions of the first', async () => {
+  it('restoring the same backup a second time starts at a revision above all those used after the first restore', async () => {
     const revisions: number[] = [];
     for (const name of ['first', 'second']) {
       await synod(`cluster restore ${file} --name ${name} --hosts host-2`);

@@ -96,7 +96,9 @@ test('cluster settings are validated, applied to nodes, changed and removed', { 
   await expect(metrics()).rejects.toThrow('fetch failed');
 });
 
-test('importing key names without values creates keys, but erases no value', { timeout: 60_000 }, async () => {
+test('importing a file of key names without values creates the missing keys, but erases no existing value', {
+  timeout: 60_000,
+}, async () => {
   const file = join(place, 'keys-only.json');
   writeFileSync(file, JSON.stringify({ header: {}, kvs: [{ key: btoa('a') }, { key: btoa('b') }], count: 2 }));
   await run('kv put a precious');
@@ -106,13 +108,15 @@ test('importing key names without values creates keys, but erases no value', { t
   expect(await run('kv get a')).toContain(btoa('precious'));
 });
 
-test.runIf(noTerminals === '')('a non-UTF-8 password is refused', { timeout: 60_000 }, async () => {
+test.runIf(noTerminals === '')('the CLI refuses a password that is not UTF-8', { timeout: 60_000 }, async () => {
   const adding = synodAtTerminal(['auth', 'user', 'add', 'ann', '--password-stdin', '--yes'], { SYNOD_STATE: state });
   await adding.answer('new password: ', Buffer.from('pässword\n', 'latin1'));
   expect(await adding.ended).toMatchObject({ code: 2, shown: expect.stringContaining('not in UTF-8') });
 });
 
-test('a changed cluster file needs consent, and node names for deletions', { timeout: 120_000 }, async () => {
+test('applying an edited cluster definition file needs confirmation, and each node that it would delete must be named', {
+  timeout: 120_000,
+}, async () => {
   const { text } = JSON.parse(await run('cluster file orders'));
   const file = join(place, 'orders.yaml');
   writeFileSync(file, text.replace('quota: auto', 'quota: 1GiB'));
@@ -123,7 +127,9 @@ test('a changed cluster file needs consent, and node names for deletions', { tim
   expect(await run(`cluster apply --file ${file} --yes`)).toContain('"changes":0');
 });
 
-test('an alert receiver reaches the node, and its secret stays in two files', { timeout: 120_000 }, async () => {
+test('a configured alert webhook is passed to the node, and its secret token is stored in only two files', {
+  timeout: 120_000,
+}, async () => {
   const TOKEN = 'tok3n';
   const paths = new Set<string | undefined>();
   const hook = createHttpServer((request, response) => {
@@ -170,7 +176,9 @@ test('an alert receiver reaches the node, and its secret stays in two files', { 
   expect(withToken()).toEqual([]);
 });
 
-test('apply records a member that an etcd client has added', { timeout: 120_000 }, async () => {
+test('"cluster apply" adds a member that an etcd client has created to the stored cluster definition', {
+  timeout: 120_000,
+}, async () => {
   const { endpoints, tls } = JSON.parse(await run('cluster access orders'));
   const read = (path: string) => readFileSync(path, 'utf8');
   const client = new AnyClient({

@@ -27,7 +27,9 @@ function consoleIn(folder: string) {
   return { run, cluster, close: commands.close };
 }
 
-test('a console protects the quorum of a cluster that it has not adopted', { timeout: 300_000 }, async () => {
+test('an admin console refuses host maintenance that would break the quorum of a cluster that another console manages', {
+  timeout: 300_000,
+}, async () => {
   const place = mkdtempSync(join(tmpdir(), 'sy-shr-'));
   const [ann, bob] = [consoleIn(join(place, 'a')), consoleIn(join(place, 'b'))];
   onTestFinished(async () => {

@@ -16,7 +16,7 @@ const lacking = noTerminals || (existsSync('/usr/bin/ssh-agent') ? '' : 'needs s
 
 it.for(lacking === '' ? [] : [lacking])('skipped: %s', (_reason, { skip }) => skip());
 
-describe.runIf(lacking === '')('an engine shared by commands', { timeout: 120_000 }, () => {
+describe.runIf(lacking === '')('the background process shared by concurrent CLI commands', { timeout: 120_000 }, () => {
   let folder: string;
   let commands: ReturnType<typeof commandsIn>;
   const state = (name: string) => join(folder, 'state', name);
@@ -78,7 +78,7 @@ describe.runIf(lacking === '')('an engine shared by commands', { timeout: 120_00
     rmSync(folder, { recursive: true });
   }, 60_000);
 
-  it('keeps running when the first command is killed, and heals a drill at SIGTERM', async () => {
+  it("keeps running when the first command is killed, and lifts a running drill's faults at SIGTERM", async () => {
     const first = await watcher();
     const pid = enginePid();
     const drill = job(['drill', 'run', join(folder, 'long.yaml'), '--yes']);
@@ -93,7 +93,7 @@ describe.runIf(lacking === '')('an engine shared by commands', { timeout: 120_00
     expect(faults).not.toContainEqual(expect.objectContaining({ state: 'active' }));
   });
 
-  it('serves a console that starts later, which takes over if the engine is killed', async () => {
+  it('serves a web console that starts later, which takes over if the background process is killed', async () => {
     const first = await watcher();
     const pid = enginePid();
     const serving = job(['serve']);

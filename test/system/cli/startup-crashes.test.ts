@@ -26,7 +26,7 @@ async function killFiveTimes(nodeDir: string): Promise<void> {
   }
 }
 
-test('crashes during startup are reported when the nodes run again', { timeout: 240_000 }, async () => {
+test('crashes of nodes during their startup are reported once the nodes run again', { timeout: 240_000 }, async () => {
   const place = mkdtempSync(join(tmpdir(), 'sy-crash-'));
   const commands = commandsIn(place);
   const run = async (line: string, code = 0) => {

@@ -79,6 +79,6 @@ test.for([
   ['lab up --hosts 2', 'the lab has 3 hosts'],
   ['demo', 'temporary state directory'],
   ['serve --sudo-password-stdin', 'the console asks'],
-] as const)('an option that would be ignored is refused: %s', { timeout: 60_000 }, async ([line, reason]) => {
+] as const)('a CLI option that would be ignored is refused: %s', { timeout: 60_000 }, async ([line, reason]) => {
   expect(await run(line, 2)).toContain(reason);
 });

@@ -13,7 +13,7 @@ const PATIENCE = { timeout: 20_000 };
 /** These never look the same a second later. */
 const moving = ['Host CPU', 'Log progress', 'Sync latency'];
 
-describe.skipIf(!runs)('charts that share a time axis', { timeout: 60_000 }, () => {
+describe.skipIf(!runs)("the console's charts that share a time axis", { timeout: 60_000 }, () => {
   let engine: Awaited<ReturnType<typeof serveFakeEngine>>;
   let browser: Browser;
   let opened: ConsolePage;
@@ -141,7 +141,7 @@ describe.skipIf(!runs)('charts that share a time axis', { timeout: 60_000 }, () 
     expect(await changes()).toBe(true);
   });
 
-  it('cause no browser error, Content Security Policy violation or axe violation', async () => {
+  it('cause no browser error, Content Security Policy violation or axe accessibility violation', async () => {
     expect(await axeFinds(page)).toEqual([]);
     expect(opened.complaints).toEqual([]);
   });

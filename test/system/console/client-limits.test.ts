@@ -12,7 +12,9 @@ import { Consoles } from '../../fixtures/engine/two-consoles.ts';
 
 const canRun = hasChromium && existsSync(join(root, 'dist/app/index.html'));
 
-it('does not remove a block that was set after the preview', { timeout: 120_000 }, async ({ skip, onTestFinished }) => {
+it("the dialog that lifts a client's rate limit does not remove a block that another operator set after it was opened", {
+  timeout: 120_000,
+}, async ({ skip, onTestFinished }) => {
   skip(!canRun, 'needs Chromium and the built console');
   const consoles = new Consoles();
   onTestFinished(() => consoles.down());

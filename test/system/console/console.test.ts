@@ -25,7 +25,7 @@ import { clientsOf, startWrites, type Writes } from '../../fixtures/console/writ
 const runs = isBuilt && hasChromium;
 const PATIENCE = { timeout: 30_000, interval: 200 };
 
-describe.skipIf(!runs)('the console', () => {
+describe.skipIf(!runs)('the web console', () => {
   const stateDir = mkdtempSync(join(tmpdir(), 'synod-console-'));
   let command: RunningCommand;
   let browser: Browser;
@@ -81,7 +81,7 @@ describe.skipIf(!runs)('the console', () => {
     await shown(at('health-headline'), /Ready for writes/);
   }, 60_000);
 
-  it("shows each node's state of a Paxos log slot that is selected by keyboard", async () => {
+  it('shows what each node holds in a Paxos log slot that is selected by keyboard', async () => {
     const { page } = console;
     await cluster.goTo('Paxos log');
     const lanes = at('slot-lanes');
@@ -118,7 +118,7 @@ describe.skipIf(!runs)('the console', () => {
     await expectWrites();
   }, 90_000);
 
-  it('pauses the leader under write load, shows when the pause ends, and heals it', async () => {
+  it('pauses the leader under write load, shows when the pause ends, and resumes it', async () => {
     const paused = await cluster.pauseLeader();
     await expectWrites();
     await tab('Overview').click();
@@ -129,7 +129,7 @@ describe.skipIf(!runs)('the console', () => {
     await cluster.heal(paused);
   }, 90_000);
 
-  it('injects a partition from the link matrix, marks the minority, and heals it under write load', async () => {
+  it('injects a partition from the table of node-to-node links, marks the minority, and heals it under write load', async () => {
     const cutOff = await cluster.cutOffLeader();
     await expectWrites();
     // It is cut off from the others, not from the console: its disk is still read.
@@ -144,7 +144,7 @@ describe.skipIf(!runs)('the console', () => {
 
   it('moves the leader to a chosen node', () => cluster.failOver(), 60_000);
 
-  it('warns before a stop loses the quorum, shows the outage, and ends it with one button', async () => {
+  it('warns before stopping a node loses the quorum, shows the outage, and ends it with one button', async () => {
     await tab('Nodes').click();
     await at('members-card').waitFor(PATIENCE);
     const running = await cluster.leader();
@@ -170,7 +170,7 @@ describe.skipIf(!runs)('the console', () => {
     await shown(at('health-headline'), /Ready for writes/);
   }, 90_000);
 
-  it('shows how much of the quota is used, and an alarm until a click or a command disarms it', async () => {
+  it('shows how much of the storage quota is used, and an alarm until a click or a command disarms it', async () => {
     await tab('Overview').click();
     await shown(console.page.getByLabel('Metrics', { exact: true }), /Quota used\s+\d+ %\s+of about [\d.]+ [MG]iB/);
     const [client] = clientsOf(reach) as [EtcdClient];
@@ -279,7 +279,7 @@ describe.skipIf(!runs)('the console', () => {
     await expect.poll(() => at('terminal-dock').count()).toBe(0);
   }, 60_000);
 
-  it('shows all states as unknown while the engine is suspended but still connected', async () => {
+  it('shows all states as unknown while its backend process is suspended but still connected', async () => {
     await tab('Fleet').first().click();
     await at('cluster-card').click();
     await shown(at('health-headline'), /Ready for writes/);
@@ -302,7 +302,7 @@ describe.skipIf(!runs)('the console', () => {
     expect(await at('connection-lost').count()).toBe(0);
   }, 60_000);
 
-  it('has no axe violation on any screen, dark or light', async () => {
+  it('has no axe accessibility violation on any screen, dark or light', async () => {
     const { page } = console;
     const expectNone = async (screen: string) => expect(await axeFindsInBothThemes(page), screen).toEqual([]);
     await tab('Fleet').first().click();

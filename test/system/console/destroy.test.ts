@@ -12,7 +12,7 @@ import { Consoles } from '../../fixtures/engine/two-consoles.ts';
 
 const canRun = hasChromium && existsSync(join(root, 'dist/app/index.html'));
 
-it('the destroy dialog lists unarchived revisions, and deletes nothing until their loss is accepted', {
+it('the dialog that destroys a cluster lists the revisions that no backup holds, and deletes nothing until their loss is accepted', {
   timeout: 300_000,
 }, async ({ skip, onTestFinished }) => {
   skip(!canRun, 'needs Chromium and the built console');

@@ -7,7 +7,7 @@ import { axeFinds, hasChromium, launchBrowser, openConsole, openTab } from '../.
 
 const PATIENCE = { timeout: 30_000 };
 
-describe.skipIf(!isBuilt || !hasChromium)('the drill editor', { timeout: 120_000 }, () => {
+describe.skipIf(!isBuilt || !hasChromium)("the console's editor for fault drills", { timeout: 120_000 }, () => {
   it('autocompletes a step, marks the line of an error, predicts the result, and keeps the draft', async ({
     onTestFinished,
   }) => {

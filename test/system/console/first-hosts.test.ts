@@ -44,7 +44,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')(
     const names = async () => (await console.client.fleet.get()).hosts.map(({ name }) => name).sort();
     const press = (name: string | RegExp) => here.dialog.getByRole('button', { name }).first().click();
 
-    it('marks a wrong key path in the form, and connects once it is corrected there', async () => {
+    it('marks a wrong SSH key path in the form, and connects once it is corrected there', async () => {
       const { page } = here;
       const { address, port, user } = consoles.addressOf(0, 'db-1');
       await here.button('Add host').click();

@@ -13,7 +13,7 @@ import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
 
 const CLIENT_PORT = 17_795;
 
-describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the console', { timeout: 120_000 }, () => {
+describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('console forms', { timeout: 120_000 }, () => {
   const consoles = new Consoles();
   let client: Console['client'];
   let browser: Browser;
@@ -47,7 +47,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
   const field = (label: string) => here.page.getByLabel(label, { exact: true });
   const button = (name: string) => here.dialog.getByRole('button', { name, exact: true });
 
-  it('selects a machine only once for import if it has two names', async () => {
+  it('select a machine only once for import if it has two host names', async () => {
     await open('fleet');
     await here.button('Add host').click();
     await button('Import hosts…').click();
@@ -56,7 +56,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     await here.closeDialog();
   });
 
-  it("trims spaces in a host's login fields, and labels an unconfirmed host key in plain words", async () => {
+  it("trim spaces in a host's login fields, and label an unconfirmed host key in plain words", async () => {
     await here.button('Add host').click();
     await here.shown(here.dialog, /Fill in or correct the form/);
     const { address, port, user } = consoles.addressOf(1, 'db-5');
@@ -76,7 +76,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     await here.closeDialog();
   });
 
-  it('refuses settings that do not fit the cluster', async () => {
+  it('refuse settings that do not fit the cluster', async () => {
     await open(`cluster/${clusterId}/settings`);
     await here.at('maintain-settings').click();
     await field('Metrics port').fill(String(CLIENT_PORT));
@@ -86,7 +86,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     await here.closeDialog();
   });
 
-  it('keeps the form of a new cluster after a click beside it, and shows the plan after a double click', async () => {
+  it('keep the new-cluster dialog open after a click outside it, and show the installation plan after a double click', async () => {
     await open('fleet');
     await here.button('Create cluster').first().dblclick();
     await field('Name').fill('billing');
@@ -101,7 +101,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     await here.closeDialog();
   });
 
-  it('ignores the second click of a double click on a button that the first one did not press', async () => {
+  it('ignore the second click of a double click if it lands on a button that the first one did not press', async () => {
     await here.button('Create cluster').first().click();
     await field('Name').fill('billing');
     await button('Cancel').dispatchEvent('click', { detail: 2 });
@@ -109,14 +109,14 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     await here.closeDialog();
   });
 
-  it('says that a host with a node cannot be removed because of that node', async () => {
+  it('say that a host with a node cannot be removed because of that node', async () => {
     await open(`host/${(await client.fleet.get()).clusters[0]?.nodes[0]?.hostId}/setup`);
     await here.at('host-remove').click();
     expect(await here.at('host-remove-run').getAttribute('title')).toBe('db1 still has a node.');
     await here.closeDialog();
   });
 
-  it('adds a role on an Enter that comes before the preview', async () => {
+  it('add a role even if Enter is pressed before the preview of the change has loaded', async () => {
     await open(`cluster/${clusterId}/access`);
     await here.at('role-add').click();
     await field('Name').fill('readers');
@@ -125,7 +125,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     await here.dialog.waitFor({ state: 'hidden' });
   });
 
-  it('runs no change on an Enter in a client limit, in the retention or on a checkbox', async () => {
+  it("submit nothing when Enter is pressed in a client's rate limit, in the backup retention or on a checkbox", async () => {
     const before = await client.audit.list({ limit: 1 });
     const pressEnter = async (input: Locator, run: Locator) => {
       await input.press('Enter');
@@ -153,7 +153,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     expect(await client.audit.list({ limit: 1 })).toEqual(before);
   });
 
-  it('keeps the filters of the roles and of the logs over a reload', async () => {
+  it('keep the filters of the role list and of the logs across a page reload', async () => {
     for (const role of 'abcdefgh')
       await runChange(client, { kind: 'usersChange', clusterId, change: { kind: 'roleAdd', role, permissions: [] } });
     await open(`cluster/${clusterId}/access`);
@@ -172,7 +172,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     expect(await field('Level').getByRole('button', { pressed: true }).innerText()).toBe('Errors');
   });
 
-  it('deletes a key whose typed name is followed by a space and Enter', async () => {
+  it('delete a key when its name is typed as confirmation with a trailing space, followed by Enter', async () => {
     await client.keys.put({ clusterId, key: 'old', value: btoa('1'), seenRevision: 0, why: null });
     await open(`cluster/${clusterId}/data/old`);
     await here.page.getByRole('button', { name: /^Delete/ }).click();
@@ -184,7 +184,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     await here.dialog.waitFor({ state: 'hidden' });
   });
 
-  it('refuses to erase existing values by importing a file that has only key names', async () => {
+  it('refuse to erase existing values by importing a file that has only key names', async () => {
     await client.keys.put({ clusterId, key: 'a', value: btoa('precious'), seenRevision: 0, why: null });
     await open(`cluster/${clusterId}/data`);
     await here.at('keys-import').click();
@@ -198,7 +198,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     await here.closeDialog();
   });
 
-  it('says that the passwords do not match if the repeated one is shorter', async () => {
+  it('say that the passwords do not match if the repeated one is shorter', async () => {
     await open(`cluster/${clusterId}/access`);
     await here.at('user-add').click();
     for (const [label, text] of Object.entries({
@@ -211,7 +211,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     await here.closeDialog();
   });
 
-  it('opens a key that ends in a slash, and finds a key whose letter case differs', async () => {
+  it('open a key that ends in a slash, and find a key whose letter case differs', async () => {
     for (const key of ['app/', 'app/ключ'])
       await client.keys.put({ clusterId, key, value: btoa('its own value'), seenRevision: 0, why: null });
     await open(`cluster/${clusterId}/data/app%2F`);
@@ -222,7 +222,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     await here.shown(here.at('keys-count'), /^1 found/);
   });
 
-  it('says why the buttons of a restore and of the labels are disabled', async () => {
+  it('say why the buttons for a restore and for editing labels are disabled', async () => {
     await open('fleet');
     await here.at('fleet-menu').click();
     await here.at('fleet-restore').click();
@@ -232,7 +232,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     expect(await here.button('Save labels').getAttribute('title')).toBe('There is nothing to change.');
   });
 
-  it('adds one note for two presses of Enter, and does not date it in the future', async () => {
+  it("add an operator's note only once for two presses of Enter, and do not date it in the future", async () => {
     const [from, to] = [-60_000, 60_000].map((ms) => new Date(Date.now() + ms).toISOString());
     await open(`incidents/${clusterId}?from=${from}&to=${to}`);
     await field('Note').fill('paged');
@@ -252,7 +252,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     expect(notes).toMatchObject([{ text: 'paged' }]);
   });
 
-  it('offers clients with only a password under Access, once authentication is on', async () => {
+  it('offer to admit clients that have a password but no certificate only once authentication is on', async () => {
     await open(`cluster/${clusterId}/access`);
     expect(await here.button('Admit…').getAttribute('title')).toBe('Turn authentication on first.');
     await here.at('auth-switch').click();
@@ -264,7 +264,7 @@ describe.skipIf(!isBuilt || !hasChromium || process.platform !== 'linux')('the c
     await here.shown(here.at('password-only'), /are refused. A change is saved, but not applied/);
   });
 
-  it("offers a destroyed cluster in the audit's filter, and keeps the filter over a reload", async () => {
+  it("offer a destroyed cluster in the audit log's filter, and keep the filter across a page reload", async () => {
     // The screen of a destroyed cluster would lead to the fleet.
     await open('fleet');
     await succeeded(client, (await acceptAndRun(client, { kind: 'clusterDestroy', clusterId })).operationId);

@@ -37,7 +37,7 @@ const PREFIX = 'customers/';
 const NOTE = '<b>paged</b> here';
 const OUTAGE_MS = 8000;
 
-describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_000 }, () => {
+describe.skipIf(!runs)('a cluster outage while no admin console is running', { timeout: 300_000 }, () => {
   const stateDir = makeStateDir();
   const saved = join(stateDir, 'saved.incident');
   const commands = new Synod(lightCommand, stateDir, stateDir);
@@ -112,7 +112,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await cleanUp(stateDir);
   }, 60_000);
 
-  it('is found in the flight records, stored as an incident, and notified once', async () => {
+  it("is found later in the nodes' own recordings of metrics and events, stored as an incident, and notified once", async () => {
     const pids = cluster.nodes.slice(1).map(({ sample }) => sample!.pid);
     for (const pid of pids) process.kill(pid, 'SIGSTOP');
     const stoppedAtUnixMs = Date.now();
@@ -136,7 +136,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     expect([(await news()).length, (await news()).length]).toEqual([1, 0]);
   });
 
-  it('can be zoomed before its charts have loaded', async () => {
+  it('can be zoomed into on its incident page before the charts have loaded', async () => {
     const early = await ConsoleInBrowser.open(browser, under!);
     onTestFinished(() => early.close());
     const { page } = early;
@@ -231,7 +231,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await page.goto(address);
   });
 
-  it('can be turned into a drill with a button, with a prediction for five nodes', async () => {
+  it('can be turned into a fault drill with a button, which predicts the result for five nodes', async () => {
     const { page } = screen!;
     const address = page.url();
     await screen!.button('Create a drill').click();
@@ -242,7 +242,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     await page.goto(address);
   });
 
-  it('can be exported as a bundle, which opens when it is dropped on the window', async () => {
+  it("can be exported as an incident file, which opens when it is dropped on the console's window", async () => {
     const { page } = screen!;
     await screen!.button('Export a bundle').click();
     await page.getByLabel('Include key names').check();
@@ -298,7 +298,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     expect([foundIn(file), foundIn(saved)]).toEqual([[], [KEY, PREFIX, address]]);
   });
 
-  it('can be turned into a drill file on the command line', async () => {
+  it('can be turned into a fault drill file on the command line', async () => {
     const file = join(stateDir, 'drill.yaml');
     await synod('incident', 'drill', String(outage.incidentId), '--out', file);
     expect(readFileSync(file, 'utf8')).toMatch(/- pause: node-[23]/);
@@ -311,7 +311,7 @@ describe.skipIf(!runs)('an outage while the console is closed', { timeout: 300_0
     });
   });
 
-  it('shows the same charts, read-only, when its bundle is opened without the fleet', async () => {
+  it('shows the same charts, read-only, when its exported incident file is opened without access to any host', async () => {
     await labDown(labRootFor(stateDir));
     const elsewhere = join(stateDir, 'elsewhere');
     viewer = startSynod(['--state', elsewhere, '--json', 'incident', 'open', saved]);

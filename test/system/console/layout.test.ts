@@ -46,7 +46,7 @@ describe.skipIf(!runs)('the console in a window of 1280 by 800', { timeout: 90_0
     expect(await axeFindsInBothThemes(page)).toEqual([]);
   }
 
-  it.for(['nodes', 'faults'])('gives the matrix of the tab %s equal columns during a partition', async (tab) => {
+  it.for(['nodes', 'faults'])('gives the link table in the %s tab equal columns in a partition', async (tab) => {
     const page = await open('partition', tab);
     const headers = page.locator('table', { hasText: 'from↓' }).locator('thead th', { hasText: 'node-' });
     await headers.first().waitFor(PATIENCE);
@@ -55,7 +55,7 @@ describe.skipIf(!runs)('the console in a window of 1280 by 800', { timeout: 90_0
     expect(Math.max(...widths) - Math.min(...widths)).toBeLessThan(2);
   });
 
-  it('shows every node, the leader and the next step during a partition, and each tooltip whole', async () => {
+  it('shows every node, the leader and the advised next step during a partition, and each tooltip whole', async () => {
     const page = await open('partition', 'overview');
     await page.getByTestId('plot').first().waitFor(PATIENCE);
     const nodes = page.getByRole('region', { name: 'Nodes' });
@@ -90,7 +90,7 @@ describe.skipIf(!runs)('the console in a window of 1280 by 800', { timeout: 90_0
     await page.getByTestId('cluster-card').getByText('host-2 is short of CPU.').waitFor(PATIENCE);
   });
 
-  it('shows an outage once, lists it as firing, and repeats its cause and buttons on its page', async () => {
+  it('shows an outage once, lists it as a firing alert, and repeats its cause and action buttons on its incident page', async () => {
     const page = await open('lost', 'overview');
     const outage = page.getByRole('figure', { name: /^Clients: not served/ }).getByRole('link');
     await outage.waitFor(PATIENCE);
@@ -146,7 +146,7 @@ describe.skipIf(!runs)('the console in a window of 1280 by 800', { timeout: 90_0
     await expectTidy(page);
   });
 
-  it("begins a drill's report with its verdict and the chart, which names its lines and the fault", async () => {
+  it("begins a fault drill's report with pass or fail and a chart that labels its lines and the injected fault", async () => {
     const page = await open('recovered', 'drills');
     await page.getByTestId('drill-reports').getByRole('button').click();
     const report = page.getByRole('region', { name: 'Report', exact: true });
@@ -160,7 +160,7 @@ describe.skipIf(!runs)('the console in a window of 1280 by 800', { timeout: 90_0
     await expectTidy(page);
   });
 
-  it('shows a running drill with its current step, and offers to stop it instead of healing its fault', async () => {
+  it('shows a running fault drill with its current step, and offers to stop it instead of healing its fault', async () => {
     const page = await open('drill', 'drills');
     const chart = page.getByTestId('drill-throughput');
     await chart.getByText('Fault: 4 links (partition)').waitFor(PATIENCE);

@@ -93,7 +93,7 @@ describe.skipIf(!runs)('the console, when hosts move or fail', { timeout: 240_00
     await expect.poll(async () => (await cluster())?.quorum, PATIENCE).toMatchObject({ voters: 2, working: 2 });
   });
 
-  it('recovers the cluster from the outage banner when one of its two nodes has lost its disk', async () => {
+  it("starts a disaster recovery from the outage banner when one of a cluster's two nodes has lost its disk", async () => {
     const [cluster] = (await under.client.fleet.get()).clusters;
     const at = { clusterId: cluster?.clusterId ?? '', nodeId: cluster?.nodes[1]?.nodeId ?? '' };
     await succeeded(under.client, (await acceptAndRun(under.client, { kind: 'nodeStop', ...at })).operationId);

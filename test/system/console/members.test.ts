@@ -19,7 +19,7 @@ import { ConsoleInBrowser } from '../../fixtures/console/consoles-in-browser.ts'
 const runs = isBuilt && hasChromium && hasSsh && process.platform === 'linux';
 const passphrase = 'correct horse battery staple';
 
-describe.skipIf(!runs)('host prompts and changes of members in the console', { timeout: 120_000 }, () => {
+describe.skipIf(!runs)('SSH prompts and membership changes in the console', { timeout: 120_000 }, () => {
   const consoles = new Consoles();
   let console: Console;
   let browser: Browser;
@@ -123,7 +123,7 @@ describe.skipIf(!runs)('host prompts and changes of members in the console', { t
     await here.shown(here.at('members-card'), /4 voters, quorum 3/);
   });
 
-  it('shows every field of a replacement without scrolling in a window of 1280 by 800', async () => {
+  it('shows every field of the form that replaces a node without scrolling in a window of 1280 by 800', async () => {
     const { page } = here;
     const size = page.viewportSize()!;
     await page.setViewportSize({ width: 1280, height: 800 });
@@ -192,7 +192,7 @@ describe.skipIf(!runs)('host prompts and changes of members in the console', { t
     expect(here.complaints).toEqual([]);
   });
 
-  it('records a member that an etcd client has added', async () => {
+  it('adds a member that an etcd client has created to the stored cluster definition', async () => {
     const { endpoints, tls } = await console.client.clusters.access({ clusterId });
     const read = (path = '') => readFileSync(path, 'utf8');
     const client = new AnyClient({

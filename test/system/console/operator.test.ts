@@ -18,7 +18,7 @@ import { ConsoleInBrowser } from '../../fixtures/console/consoles-in-browser.ts'
 const runs = isBuilt && hasChromium && process.platform === 'linux';
 const passphrase = 'correct horse battery staple';
 
-describe.skipIf(!runs)('an operator who uses only the console', { timeout: 120_000 }, () => {
+describe.skipIf(!runs)('an operator who uses only the web console', { timeout: 120_000 }, () => {
   const consoles = new Consoles();
   let resources: EngineResources;
   let first: Console;
@@ -139,7 +139,7 @@ describe.skipIf(!runs)('an operator who uses only the console', { timeout: 120_0
     await expect.poll(() => keys.getByRole('option').count(), { timeout: 30_000 }).toBe(0);
   });
 
-  it('finds who deleted a key, undoes the deletion, and reverts the undo', async () => {
+  it('finds who deleted a key, undoes the deletion, and reverts that undo', async () => {
     const newest = here.at('changes').getByRole('row').nth(1);
     await here.page.getByText('Changes', { exact: true }).click();
     await here.shown(newest, /\d\d:\d\d:\d\d \S+\s+deleted\s+config\/limits\s+\S+ in a console at/);
@@ -164,7 +164,7 @@ describe.skipIf(!runs)('an operator who uses only the console', { timeout: 120_0
     await here.page.keyboard.press('Escape');
   });
 
-  it('sees a drill update when it is saved elsewhere, and keeps a deleted drill as a draft', async () => {
+  it("sees a fault drill's text update when it is saved elsewhere, and keeps a deleted drill as a draft", async () => {
     const save = (seconds: number) =>
       first.client.drills.save({ text: `name: mine\nsteps:\n  - wait: ${seconds} s\n`, source: 'it', replace: true });
     const editor = here.page.getByRole('textbox', { name: 'Drill file' });
@@ -181,7 +181,7 @@ describe.skipIf(!runs)('an operator who uses only the console', { timeout: 120_0
     await here.shown(editor, /wait: 3 s/);
   });
 
-  it('sees why a plan is stale, plans again, and applies it with a rolling restart', async () => {
+  it('sees why a planned cluster change is out of date, plans it again, and applies it with a rolling restart', async () => {
     await here.tab('Settings');
     await here.at('apply-open').click();
     await here.shown(here.dialog, /Nothing to do: no host needs changes/);
@@ -224,7 +224,7 @@ describe.skipIf(!runs)('an operator who uses only the console', { timeout: 120_0
     expect(await here.axeFinds()).toEqual([]);
   });
 
-  it('is refused a point-in-time restore beyond the archive, and previews its last revision', async () => {
+  it('is refused a point-in-time restore past the end of the log archive, and previews the last archived revision', async () => {
     const store = join(consoles.dist, 'store');
     const log = new RecordedLog();
     const files = log.backup(Date.now() - 120_000);
@@ -301,7 +301,7 @@ describe.skipIf(!runs)('an operator who uses only the console', { timeout: 120_0
     await here.closeDialog();
   });
 
-  it('imports the keys and adopts the cluster in a second console, which shows later changes', async () => {
+  it('imports the CA keys into a second console and manages the cluster from there, where later changes show up', async () => {
     const { page } = here;
     await page
       .getByRole('link', { name: /orders\b/ })

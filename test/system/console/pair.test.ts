@@ -13,7 +13,7 @@ import { Consoles } from '../../fixtures/engine/two-consoles.ts';
 
 const canRun = hasChromium && existsSync(join(root, 'dist/app/index.html'));
 
-it('the pages of a source and its standby name each other, and only the serving side offers writes', {
+it('the console pages of a primary cluster and its standby cluster name each other, and only the one that serves clients offers writes', {
   timeout: 300_000,
 }, async ({ skip, onTestFinished }) => {
   skip(!canRun, 'needs Chromium and the built console');

@@ -87,7 +87,7 @@ describe.skipIf(!hasChromium || !existsSync(join(app, 'index.html')))('each scre
     await gallery?.close();
   });
 
-  it.for([...looks, ...others])('matches its screenshot: $colorScheme, $width px', async ({ colorScheme, width }) => {
+  it.for([...looks, ...others])('screens match saved images: $colorScheme, $width', async ({ colorScheme, width }) => {
     const version = readFileSync(madeBy, 'utf8').trim();
     const look = { colorScheme, width, height: 900, timezoneId: 'UTC', stillAtUnixMs: AT };
     const { page, context } = await openConsole(browser, engine.url, look);

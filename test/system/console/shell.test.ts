@@ -117,7 +117,7 @@ describe.skipIf(!runs)("the console's navigation", { timeout: 120_000 }, () => {
     expect(engine.refused).not.toContain('changes.run');
   });
 
-  it('finds an action that a slow engine lists after the palette has opened', async () => {
+  it('finds an action in the command palette that a slow backend lists only after the palette has opened', async () => {
     const answer = engine.stall();
     await press('Control+k');
     await page.keyboard.type('kill node-4');
@@ -129,7 +129,7 @@ describe.skipIf(!runs)("the console's navigation", { timeout: 120_000 }, () => {
     await closePopup();
   });
 
-  it('reopens the palette when Ctrl+K is pressed just as it closes', async () => {
+  it('reopens the command palette when Ctrl+K is pressed just as it closes', async () => {
     await press('Control+k');
     await page.keyboard.type('host-2');
     await shown(page.getByTestId('palette').getByRole('option').first(), /^host-2\s/);
@@ -143,7 +143,7 @@ describe.skipIf(!runs)("the console's navigation", { timeout: 120_000 }, () => {
     await closePopup();
   });
 
-  it('loses no keystroke when the palette is used twice in a row while the engine is slow', async () => {
+  it('loses no keystroke when the command palette is used twice in a row while the backend is slow', async () => {
     const answer = engine.stall();
     for (const text of ['charts', 'alerts']) {
       await press('Control+k');
@@ -262,7 +262,7 @@ describe.skipIf(!runs)("the console's navigation", { timeout: 120_000 }, () => {
     await isAt(`${cluster}/data`);
   });
 
-  it('shows an outage banner on every cluster screen and the fleet card, with a button to end it', async () => {
+  it("shows an outage banner on every cluster screen and the cluster's overview card, with a button to end the outage", async () => {
     const band = page.getByTestId('outage');
     for (const tab of clusterTabs) {
       await page.goto(`${engine.url}/${cluster}/${tab}`);
@@ -284,7 +284,7 @@ describe.skipIf(!runs)("the console's navigation", { timeout: 120_000 }, () => {
     await isAt(`${cluster}/overview`);
   });
 
-  it('moves through its history with the Back and Forward buttons', async () => {
+  it('moves through the visited screens with the Back and Forward buttons', async () => {
     await page.goto(`${engine.url}/#/audit`);
     await page.goto(`${engine.url}/#/settings`);
     await page.getByRole('button', { name: /^Back/ }).click();
@@ -370,7 +370,7 @@ describe.skipIf(!runs)("the console's navigation", { timeout: 120_000 }, () => {
     await isAt('#/incidents/c-orders01');
   });
 
-  it('has no axe violation with the palette, the shortcut list or a menu open, in both themes', async () => {
+  it('has no axe accessibility violation with the command palette, the shortcut list or a menu open, in both themes', async () => {
     const openings = {
       palette: () => press('Control+k'),
       keys: () => press('?'),

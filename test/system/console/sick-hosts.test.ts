@@ -84,7 +84,7 @@ describe.skipIf(!runs)("the console's host screens", { timeout: 60_000 }, () => 
     expect(await axeFinds(opened.page)).toEqual([]);
   });
 
-  it('list the checks that could not run, with the reason', async () => {
+  it('list the host health checks that could not run, with the reason', async () => {
     await openHost('host-1');
     await shown('host-answer', /Healthy/);
     await opened.page.getByRole('button', { name: 'Not checked' }).click();

@@ -155,7 +155,7 @@ describe.skipIf(!runs)('a console shared by a team', { timeout: 300_000 }, () =>
     await plantMarkers();
   });
 
-  it('lets an operator silence the alerts, fail over and write a note, while the viewer watches', async () => {
+  it('lets an operator silence the alerts, fail over and write a note on the timeline, while the viewer watches', async () => {
     operator = await signInWithSso('otto', ['sre']);
     await operator.visit(`cluster/${clusterId}/alerts`);
     await operator.button('Silence…').click();
@@ -188,7 +188,7 @@ describe.skipIf(!runs)('a console shared by a team', { timeout: 300_000 }, () =>
     expect(markersIn(operator)).not.toEqual([]);
   });
 
-  it('ends a drill safely after an admin has removed its operator', async () => {
+  it('ends a running fault drill safely after an admin has removed the person who started it', async () => {
     const { client } = cluster;
     await client.drills.save({ text: DRILL, source: 'mine.yaml', replace: false });
     await viewer.visit(`cluster/${clusterId}/drills`);
@@ -265,7 +265,7 @@ describe.skipIf(!runs)('a console shared by a team', { timeout: 300_000 }, () =>
     expect(viewer.received.join()).toMatch(/<!doctype html>[^]*Failed over on purpose/i);
   });
 
-  it('applies a new role to an open page, and gives the next person in that browser other preferences', async () => {
+  it("applies a person's new role to their open page, and keeps their preferences from the next person in that browser", async () => {
     await viewer.visit('settings');
     await viewer.button('Dark').click();
     await admin.row('wall').getByRole('button', { name: 'Set the role…' }).click();

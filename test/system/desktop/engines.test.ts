@@ -42,7 +42,7 @@ describe.skipIf(obstacle !== '')('the desktop application beside other programs'
     return spawn(program, command, { env: desk.env, cwd: desk.home, stdio: ['ignore', 'pipe', 'ignore'] });
   }
 
-  it('uses a running engine, starts its own when that exits, and closes cleanly at Ctrl-C', async () => {
+  it('uses an already running backend process, starts its own when that exits, and closes cleanly at Ctrl-C', async () => {
     const serve = synod('--json', 'serve');
     await once(serve.stdout as NodeJS.ReadableStream, 'data');
     running = await startFromCheckout(desk, checkout);
@@ -60,7 +60,7 @@ describe.skipIf(obstacle !== '')('the desktop application beside other programs'
     expect(readdirSync(join(desk.home, '.local/state/synod')).filter((name) => /-wal$|\.sock$/.test(name))).toEqual([]);
   });
 
-  it('can quit or retry while the running engine does not respond', async () => {
+  it('offers to quit or retry while the already running backend process does not respond', async () => {
     const serve = synod('--json', 'serve');
     await once(serve.stdout as NodeJS.ReadableStream, 'data');
     serve.kill('SIGSTOP');
@@ -79,7 +79,7 @@ describe.skipIf(obstacle !== '')('the desktop application beside other programs'
     await once(serve, 'exit');
   });
 
-  it('warns before quitting what keeps running, and removes the trial cluster on request', async () => {
+  it('says before it quits what will keep running, and removes the local trial cluster on request', async () => {
     running = await startFromCheckout(desk, checkout);
     const { app, page } = running;
     const asked = await answerDialogs(app, ['Stay', 'Cancel', 'Remove it and quit']);

@@ -58,7 +58,7 @@ describe('a cluster that is 13 months old', { timeout: 120_000 }, () => {
     }
   });
 
-  it('has history for every hour, including an outage that lasted only seconds', async () => {
+  it('has metrics history for every hour, including an outage that lasted only seconds', async () => {
     const { parts, clusterId } = open();
     const frames: MetricFrame[] = [];
     const history = Object.assign(new MetricHistory(), {
@@ -77,7 +77,7 @@ describe('a cluster that is 13 months old', { timeout: 120_000 }, () => {
   });
 });
 
-describe('the search for incidents in flight records', { timeout: 60_000 }, () => {
+describe("the search for past incidents in the nodes' recorded metrics and events", { timeout: 60_000 }, () => {
   const outage = scripted('linkCut', { hoursAgo: 2.501, seconds: 22 });
 
   it('marks times from ten-second samples as approximate', async () => {
@@ -85,7 +85,7 @@ describe('the search for incidents in flight records', { timeout: 60_000 }, () =
     expect(await open().search()).toMatchObject([{ kind: 'writesStopped', isApproximate: true }]);
   });
 
-  it('names the periods of which the nodes have no record, or only coarse samples', async () => {
+  it('names the periods of which the nodes have no recording, or only coarse samples', async () => {
     const console = (await recorded(5 * HOUR_MS, [outage], ['seconds', 'tens', 'failures']))(nowUnixMs - DAY_MS);
     await console.search();
     expect(console.gaps()).toMatchObject([
@@ -96,7 +96,7 @@ describe('the search for incidents in flight records', { timeout: 60_000 }, () =
     ]);
   });
 
-  it('reports a node that was removed or has no flight record, unless it joined later', async () => {
+  it('reports a node that was removed or has no recording, unless it joined after the searched period', async () => {
     const life = { createdAtUnixMs: nowUnixMs - HOUR_MS, nowUnixMs, incidents: [], fillsTiers: false };
     const dataDirs = SLOTS.map(() => mkdtempSync(join(tmpdir(), 'aged-')));
     for (const slot of [1, 2]) await new AgedNode(dataDirs[slot - 1]!, slot, life).runUntil(nowUnixMs);

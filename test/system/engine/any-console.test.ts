@@ -34,7 +34,7 @@ const MAX_COMMANDS = 3;
 const isEveryStep = process.env['SYNOD_KILL_EVERY_STEP'] === '1';
 const timeout = isEveryStep ? 1_800_000 : 400_000;
 
-describe.skipIf(process.platform !== 'linux' || !hasEtcdctl)('a new console (needs etcdctl)', { timeout }, () => {
+describe.skipIf(process.platform !== 'linux' || !hasEtcdctl)('a successor console (needs etcdctl)', { timeout }, () => {
   const consoles = new Consoles();
   const [name, passphrase] = ['orders', 'a long passphrase'];
   const path = join(consoles.dist, 'orders.backup');
@@ -163,7 +163,7 @@ describe.skipIf(process.platform !== 'linux' || !hasEtcdctl)('a new console (nee
     await put(`${what}/afterwards`);
   });
 
-  it('finishes a recovery with every write, although the only surviving disk is lost too', async () => {
+  it('finishes the interrupted disaster recovery with every write, although the only surviving disk is lost too', async () => {
     const staged = () => HOSTS.map((_, at) => globSync(consoles.pathAt(at, 'nodes/*/recovery-inputs/*')).length);
     await put('on one disk');
     await loseTwoNodes();

@@ -31,7 +31,7 @@ async function afterDeletion({ keys = 5, ...options }: Parameters<typeof archive
   return { ...store, before, deleted, target, preview, undo, shop };
 }
 
-it('the key history lists and reads compacted changes across backups, each change once', async () => {
+it('the history of key changes lists and reads compacted changes from the log archive across backups, each change once', async () => {
   const store = await afterDeletion();
   const { kv, deleted } = store;
   await store.ship();
@@ -66,7 +66,7 @@ it('the key history lists and reads compacted changes across backups, each chang
   expect((await kv.activity({ ...asked, bucketMs: 1000 })).largest?.revision).toBe(deleted);
 });
 
-it('an undo keeps leased keys and later writes, whether archived, live or made after the preview', async () => {
+it('undoing key changes leaves alone leased keys and later writes, whether archived, still on the nodes or made after the preview', async () => {
   const store = await afterDeletion();
   const putAndDelete = (key: string) => [store.put(key, 'later'), store.del(key)];
   putAndDelete('shop/0');
@@ -92,7 +92,7 @@ it('an undo keeps leased keys and later writes, whether archived, live or made a
   ]);
 });
 
-it('an undo of a period keeps later writes, whether they are archived or on the nodes', async () => {
+it('undoing the key changes of a period keeps later writes, whether they are in the log archive or on the nodes', async () => {
   const store = await afterDeletion();
   const untilUnixMs = store.later();
   store.put('shop/0', 'archived');
@@ -105,7 +105,7 @@ it('an undo of a period keeps later writes, whether they are archived or on the 
   expect(store.shop().map(([, value]) => value)).toEqual(['archived', 'live', 'shop/2', 'shop/3', 'shop/4']);
 });
 
-it('an undo of 6,000 deletions succeeds although a compaction happens during the archive replay', async () => {
+it('undoing 6,000 key deletions succeeds although a compaction happens while the log archive is replayed', async () => {
   const store = await afterDeletion({ keys: 6000 });
   store.hooks.onPause = async () => void (await store.ship());
   store.hooks.onLoad = async () => {
@@ -139,7 +139,7 @@ it.each([
   await expect(store.preview()).rejects.toMatchObject(failure('noSuchRevision', words));
 });
 
-it('the key history reports where a stalled archive ends, and does not read another generation', async () => {
+it('the history of key changes reports where a stalled log archive ends, and does not mix in the archive from across a restore', async () => {
   const store = await afterDeletion();
   const expectCause = async (words: RegExp) => {
     expect((await store.kv.changes(deletions)).unread?.reasons).toEqual([expect.stringMatching(words)]);
@@ -152,7 +152,7 @@ it('the key history reports where a stalled archive ends, and does not read anot
   await expectCause(/another generation/);
 });
 
-it('the key history reads nothing that a fork has discarded, even if it was loaded earlier', async () => {
+it('the history of key changes shows no archived write that a fork of the log has discarded, even if it was loaded earlier', async () => {
   const store = await afterDeletion();
   await store.ship();
   const { cluster, kv } = store;
@@ -170,7 +170,7 @@ it('the key history reads nothing that a fork has discarded, even if it was load
   expect(await reasons()).toEqual([expect.stringContaining('begins with the backup at revision 9')]);
 });
 
-it('without an archive, the error for compacted history begins with the time of the compaction', async () => {
+it('without a log archive, the error for reading compacted key changes begins with the time of the compaction', async () => {
   const { withoutArchive: kv, target } = await afterDeletion();
   const words = /^The history was compacted up to 2026-.*revision 9\. There is no archived log/;
   expect((await kv.changes(deletions)).unread?.reasons[0]).toMatch(words);
@@ -179,7 +179,7 @@ it('without an archive, the error for compacted history begins with the time of 
     await expect(ask()).rejects.toMatchObject(failure('noSuchRevision', words));
 });
 
-it('each read of an encrypted archive needs the right secret key, even after one has succeeded', async () => {
+it('each read of an encrypted log archive needs the right secret key, even after one has succeeded', async () => {
   const [identity, wrong] = [await generateX25519Identity(), await generateX25519Identity()];
   const store = await afterDeletion({ recipient: await identityToRecipient(identity) });
   await store.ship();
@@ -193,7 +193,7 @@ it('each read of an encrypted archive needs the right secret key, even after one
   expect(await store.kv.changes(deletions)).toMatchObject({ changes: { length: 1 }, unread: { needsIdentity: true } });
 });
 
-it('with little memory, only the selected history is loaded, and refused if it does not fit', async () => {
+it('with little memory, only the changes of the selected keys are loaded from the log archive, and a selection that does not fit is refused', async () => {
   const store = await afterDeletion({ narrowAtBytes: 0, maxBytes: 24 * 2 ** 20 });
   store.del('first');
   for (let round = 0; round < 20; round++) {

@@ -19,7 +19,7 @@ import { type Console, Consoles } from '../../fixtures/engine/two-consoles.ts';
 
 const ports = { peerPort: 17_912, clientPort: 17_911 };
 
-describe.skipIf(process.platform !== 'linux')('the status of client service', { timeout: 180_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('the reported health of client service', { timeout: 180_000 }, () => {
   const consoles = new Consoles();
   let resources: EngineResources;
   let at: Console;
@@ -61,7 +61,7 @@ describe.skipIf(process.platform !== 'linux')('the status of client service', { 
   }, 180_000);
   afterAll(() => consoles.down());
 
-  it('does not count probes as clients', async () => {
+  it("does not count Synod's own health probes as clients", async () => {
     const { nodes } = await allWork();
     for (const { sample } of nodes)
       expect([sample?.clients?.failedMsAgo, sample?.serving?.servedMsAgo]).toEqual([null, null]);
@@ -109,7 +109,7 @@ describe.skipIf(process.platform !== 'linux')('the status of client service', { 
     at = await consoles.again(at, resources);
   });
 
-  it('shows an outage when authentication refuses all clients, and a partial one once one is served', async () => {
+  it('shows an outage when authentication refuses all clients, and a partial outage once one client is served', async () => {
     await enableAuth(await keepPutting());
     const refused = await viewWhere(({ health }) => health.level === 'bad');
     expect(refused.health.headline).toMatch(/^Clients are refused/);

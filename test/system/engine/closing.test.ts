@@ -40,7 +40,7 @@ function startReading({ incidents, causes, probes }: Client, { clusterId }: Clus
   return Promise.allSettled([explain(), incidents.journal(period), probes.settle({ clusterId })]);
 }
 
-it(`an engine that closes at random moments leaves no work running and logs no error (seed ${crashSeed})`, {
+it(`a console backend that shuts down at random moments leaves no work running and logs no error (seed ${crashSeed})`, {
   timeout: 300_000,
 }, async () => {
   const random = new Random(crashSeed);

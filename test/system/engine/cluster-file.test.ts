@@ -39,7 +39,7 @@ async function apply(
   await succeeded(client, (await runChange(client, order, { accepted: { risks }, why })).operationId);
 }
 
-it('a cluster file creates a cluster, and changes it only when its risks are accepted', {
+it('applying a declarative cluster file creates the cluster, and later edits take effect only when their risks are accepted', {
   timeout: 240_000,
 }, async () => {
   const [peerPort, clientPort] = await freePorts(2);

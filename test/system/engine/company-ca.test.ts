@@ -83,7 +83,7 @@ describe.runIf(process.platform === 'linux')("a cluster under a company's CA", {
         .operationId,
     );
 
-  it('serves clients of its extra client CA, but none of the root, the intermediate or a sibling', async () => {
+  it("serves clients certified by its extra client CA, but not by the company's root, its own intermediate or a sibling intermediate", async () => {
     expect(await etcdctl(...as('ann'), 'put', 'a', '1')).toBe('OK');
     company.make('sibling', { by: 'root' });
     for (const by of ['root', 'issuing', 'sibling']) {

@@ -59,11 +59,11 @@ it.each([
   ['promql: is +Inf, at most: 1', 'bad the value is Infinity'],
   ['promql: is NaN, at most: 1', 'unknown the query returned no value'],
   ['promql: is, at most: 1', 'unknown the query returned no value'],
-])('the result of the probe {%s} is: %s', async (entries, answer) => {
+])("the result of the drill's health check {%s} is: %s", async (entries, answer) => {
   expect(await answerTo(entries)).toBe(answer);
 });
 
-it("stopping a drill kills the child processes of a probe's command", async () => {
+it('stopping a fault drill kills the child processes of its health check command', async () => {
   const stop = new AbortController();
   const asking = answerTo('run: "sleep 500 & echo $! > pid; wait"', stop.signal);
   const pid = await until('the child', () => Number(readFileSync(join(folder, 'pid'), 'utf8')) || false);
@@ -72,7 +72,7 @@ it("stopping a drill kills the child processes of a probe's command", async () =
   await until('its end', () => !existsSync(`/proc/${pid}/fd/0`));
 });
 
-it('a probe is bad if its application is down, but unknown if Prometheus is down', async () => {
+it("a fault drill's application check fails if the application is down, but is unknown if the Prometheus that it queries is down", async () => {
   server.closeAllConnections();
   await once(server.close(), 'close');
   expect(await answerTo('tcp: "HERE"')).toMatch(/^bad .*ECONNREFUSED/);

@@ -12,7 +12,7 @@ import { DrilledCluster, drillOf } from './drilled-cluster.ts';
 import { accepting, INTERRUPTION } from '../../fixtures/engine/changes.ts';
 import { type Client, ended } from '../../fixtures/engine/engine-under-test.ts';
 
-describe('a drill', { timeout: 240_000 }, () => {
+describe('a fault drill', { timeout: 240_000 }, () => {
   const cluster = new DrilledCluster();
   beforeAll(() => cluster.begin(3), 240_000);
   afterAll(() => cluster.close(), 60_000);
@@ -37,7 +37,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     expect((await cluster.view()).faults).toEqual([]);
   });
 
-  it('fails if a limit is exceeded, and if a paused lock holder writes without fencing', async () => {
+  it('fails if a measured result exceeds its expected limit, and if a paused lock holder writes without fencing', async () => {
     const steps = ['pause client: lock holder, for: 2 min, fencing: false', 'until: new lock holder'];
     const { summary, figures } = await cluster.run(drillOf(steps, 'expect: {write gap: 1 ms}'));
     expect(summary).toMatch(/^Failed: stale lock writes 1, wanted 0; write downtime .* wanted 1 ms/);
@@ -58,7 +58,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     expect(await cluster.heldFaults()).toEqual([]);
   });
 
-  it('uses the same downtime limit in its preview, prediction and verdict', async () => {
+  it('uses the same limit on write downtime in its preview, its simulated prediction and its pass/fail result', async () => {
     const text = drillOf(['wait: 100 ms'], 'expect: {write gap: 2 failovers}');
     const latencies = { syncMs: 1000, roundTripMs: 1000, clientRoundTripMs: 1000 };
     const { expects } = await cluster.client.drills.check(await cluster.orderOf(text, { latencies }));
@@ -125,7 +125,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     return { code, result: await firstObject, said: said() };
   }
 
-  it('that fails lets the next drills run, but one that another console heals stops them', async () => {
+  it('that fails lets the next drills of the batch run, but one whose fault another console lifts cancels them', async () => {
     const other = await cluster.otherConsole();
     const strict = drillOf(['until: writes'], 'expect: {write gap: 1 ms}');
     const files = ['--junit', file('out/drills.xml'), '--report', file('drills.html')];
@@ -144,7 +144,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     expect(readFileSync(file('out/drills.xml'), 'utf8')).toMatch(/<testsuites .* failures="1" errors="2"/);
   });
 
-  it('runs commands only with consent, and is aborted by a probe on a host', async () => {
+  it('runs the shell commands of its health checks only with consent, and is aborted when such a check fails on a host', async () => {
     const gated = `if rm ${file('gate')} 2> /dev/null; then echo 'it is down' >&2; exit 7; fi`;
     const probes = `probes: [{name: db, on: host-2, every: 100 ms, timeout: 1 min, abort after: 0 s, run: "${gated}"}]`;
     await isRefused(LONG + probes, 'runs commands');
@@ -166,7 +166,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     expect(await cluster.heldFaults()).toEqual([]);
   });
 
-  it('injects no fault if an application probe already fails', async () => {
+  it('injects no fault if a health check of an application already fails', async () => {
     const drill = drillOf(
       ['isolate: leader, for: 1 s'],
       'probes: [{name: db, run: exit 4, every: 100 ms, timeout: 1 min}]',
@@ -177,7 +177,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     });
   });
 
-  it('runs a command only with consent, and calls it healed only after its undo has succeeded', async () => {
+  it('runs a custom fault command only with consent, and counts the fault as lifted only after its undo command has succeeded', async () => {
     const { client } = cluster;
     const drill = drillOf([`run: "true", undo: "cat ${file('mended')}", on: leader, for: 5 min`, 'until: writes']);
     await isRefused(drill, 'runs commands');
@@ -202,7 +202,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     expect(await cluster.heldFaults()).toEqual([]);
   });
 
-  it('does not pass if its command fails to stop the node that it should stop', async () => {
+  it('does not pass if its custom fault command fails to stop the node that it should stop', async () => {
     const drill = drillOf(['run: true, undo: true, on: leader, stops: follower, for: 5 min', 'until: writes']);
     expect((await cluster.run(drill, { allowCommands: true })).summary).toMatch(/^Not injected: .* did not stop node-/);
   });
@@ -244,7 +244,7 @@ describe('a drill', { timeout: 240_000 }, () => {
     expect(screen.complaints).toEqual([]);
   });
 
-  it('is healed and reported if the console closes in the middle', async () => {
+  it('has its faults lifted and gets a report if the admin console closes in the middle', async () => {
     const operationId = await cluster.start(LONG);
     await faultHolds();
     await cluster.reopen();

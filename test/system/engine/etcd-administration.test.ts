@@ -47,7 +47,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster with authentication', {
   }, 180_000);
   afterAll(() => consoles.down());
 
-  it('admits the console, and a client certificate only if it names a user', async () => {
+  it('admits the admin console, and a client certificate only if it names a user', async () => {
     const plain = await connect({ clusterId });
     await enableAuth(plain);
     await at.client.keys.put({ clusterId, key: 'a/1', value: base64('one'), seenRevision: 0, why: null });
@@ -57,7 +57,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster with authentication', {
       await expect(connect({ clusterId, user })).rejects.toThrow(/validation|up to 64/);
   });
 
-  it('passes a drill, whose clients have permission to write', async () => {
+  it('passes a fault drill, whose test clients have permission to write', async () => {
     const order = {
       clusterId,
       text: 'name: mine\nsteps:\n  - until: writes\n',
@@ -72,7 +72,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster with authentication', {
     expect(report.figures.writes).toBeGreaterThan(0);
   });
 
-  it('is restored with its users and without its tokens', async () => {
+  it('is restored from a backup with its users, but without their login tokens', async () => {
     const old = { token: await (await connect({ clusterId })).login('alice', 'secret of alice') };
     const path = join(consoles.dist, 'orders.backup');
     await done(at.client.backups.take({ clusterId, path, force: false, why: null }));
@@ -92,7 +92,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster with authentication', {
     });
   });
 
-  it('records a member that an etcd client has added, and then installs it on a host', async () => {
+  it('adds a member that an etcd client has created to its stored definition, and then installs it on a host', async () => {
     const record = () =>
       clusterRecordSchema.parse(JSON.parse(readFileSync(consoles.pathAt(0, 'clusters', `${clusterId}.json`), 'utf8')));
     const view = async () => (await at.client.fleet.get()).clusters.find(({ name }) => name === 'orders');

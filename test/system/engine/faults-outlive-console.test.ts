@@ -116,7 +116,7 @@ async function nothingIsLeft(): Promise<true> {
   return true;
 }
 
-it(`every fault expires although the engine and agents are killed (${MOMENTS} moments, seed ${crashSeed})`, {
+it(`every injected fault expires although the console and its host agents are killed (${MOMENTS} moments, seed ${crashSeed})`, {
   timeout: MOMENTS * 240_000,
 }, async () => {
   const random = new Random(crashSeed);

@@ -68,7 +68,7 @@ async function whole(): Promise<void> {
   });
 }
 
-describe('a fault', { timeout: 180_000 }, () => {
+describe('an injected fault', { timeout: 180_000 }, () => {
   beforeAll(async () => {
     const build = join(stateDir, 'build');
     const resources = withSmallRuntime(await buildResources(build), build);
@@ -89,7 +89,7 @@ describe('a fault', { timeout: 180_000 }, () => {
     await cleanUp(stateDir);
   }, 60_000);
 
-  it('on links shows in round trips and in dropped messages', async () => {
+  it('on the links between nodes shows in their round-trip times and in dropped messages', async () => {
     const links = isolateMember(1, [1, 2, 3]);
     await inject({ kind: 'slowLinks', links, delayMs: 60, jitterMs: 10 });
     await inject({ kind: 'lossyLinks', links, lossRatio: 0.1 });
@@ -104,12 +104,12 @@ describe('a fault', { timeout: 180_000 }, () => {
     await untilNode('slow syncs', ({ sample }) => (sample?.fsyncLatency?.p50Ms ?? 0) >= 180);
   });
 
-  it("that starves the CPU shows in the node's event loop", async () => {
+  it("that starves the CPU shows in the node's event loop delay", async () => {
     await inject({ kind: 'starvedCpu', cpuRatio: 0.2 });
     await untilNode('a late event loop', ({ sample }) => (sample?.eventLoopLagMs ?? 0) >= 50);
   });
 
-  it('that stalls a disk leaves records unsynced, and ends with a restart', async () => {
+  it('that stalls a disk leaves log records unsynced, and ends when the node restarts', async () => {
     await inject({ kind: 'stalledDisk' });
     await untilNode('a backlog', ({ sample }) => (sample?.queues.unsyncedRecords ?? 0) >= 5);
     await run({ kind: 'nodeRestart', clusterId: (await view()).clusterId, nodeId: (await node()).nodeId });
@@ -142,7 +142,7 @@ describe('a fault', { timeout: 180_000 }, () => {
     await patiently('three crashes', async () => ((await node()).service?.restarts ?? 0) >= before + 3);
   });
 
-  it('that kills nodes is still known to the next console', async () => {
+  it('that kills nodes is still listed by an admin console that starts later', async () => {
     await inject({ kind: 'kill' }, { count: 2 });
     await under.engine.close();
     under = await start();
@@ -154,7 +154,7 @@ describe('a fault', { timeout: 180_000 }, () => {
     expect(await holding()).toMatchObject([{ kind: 'kill', title: 'node-1 and node-2 (kill)' }]);
   });
 
-  it('that cuts the power replaces every process, and ends by itself', async () => {
+  it("that simulates a power cut restarts all of the node's processes, and ends by itself", async () => {
     const pids = async () => (await view()).nodes.map(({ sample }) => sample?.pid);
     const before = await pids();
     await inject({ kind: 'powerCut' }, { ttlMs: 1000 });

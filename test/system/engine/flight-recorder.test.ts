@@ -31,7 +31,7 @@ interface Node {
   readonly dataDir: string;
 }
 
-describe('the flight recorder', { timeout: 180_000 }, () => {
+describe("the nodes' flight recorder (on-disk metrics and events)", { timeout: 180_000 }, () => {
   const stateDir = makeStateDir();
   let resources: EngineResources;
   let under: EngineUnderTest;
@@ -92,7 +92,7 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     await cleanUp(stateDir);
   }, 60_000);
 
-  it('supplies the database metrics for the first query of a period without a console', async () => {
+  it('supplies the database metrics on the first query for a period in which no console was running', async () => {
     const metrics = ['databaseBytes', 'quotaUsedRatio', 'keys', 'leases'];
     const keys = metrics.map((metric) => `${witness.nodeId}/${metric}`);
     const period = { fromUnixMs: closed.fromUnixMs + 1000, toUnixMs: closed.toUnixMs - 1000 };
@@ -109,7 +109,7 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     expect(of(witness)).not.toMatch(/was killed|lack of memory/);
   });
 
-  it('fills gaps in the history and the timeline, with each event once', async () => {
+  it("fills gaps in the console's metrics history and event timeline, with each event once", async () => {
     const ends = async () => (await timelineOf(victim)).filter((text) => /was killed|lack of memory/.test(text));
     const starts = async () => (await timelineOf(victim)).filter((text) => text === 'started');
     await eventually(
@@ -149,7 +149,7 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     expect(causes.map(({ cause }) => cause)).not.toContain('failover');
   });
 
-  it('explains a start that fails before the node can record it, and gives the remedy', async () => {
+  it('explains a node start that fails before the node can record it, and gives the remedy', async () => {
     const fromUnixMs = Date.now();
     const keys = globSync(join(witness.dataDir, '../tls/*key*'));
     expect(keys).not.toEqual([]);
@@ -162,7 +162,7 @@ describe('the flight recorder', { timeout: 180_000 }, () => {
     expect(found.remedies?.map(({ kind }) => kind)).toEqual(['applyPlan']);
   });
 
-  it('explains a failed start even if the period spans several pages of records', async () => {
+  it('explains a failed node start even if the period spans several pages of records', async () => {
     const downMs = async () => (await readLastNodeRunEnd(witness.dataDir))?.agoMs ?? 0;
     await eventually('the stop is too long ago for a plain restart', async () => (await downMs()) > 2000);
     const fromUnixMs = Date.now();

@@ -98,7 +98,7 @@ describe('the metrics history of a running cluster', { timeout: 60_000 }, () => 
     expect(knownIn(coarse.series[keys[0]!]).length).toBeGreaterThan(0);
   });
 
-  it('gives a host a health level, with a reason and next step for each finding', async () => {
+  it('gives a host a health level, with a reason and next step for each problem', async () => {
     const { hosts } = await under.client.fleet.get();
     const { hostId } = hosts[0]!;
     const health = await until(
@@ -152,7 +152,7 @@ describe('the metrics history of a running cluster', { timeout: 60_000 }, () => 
   });
 });
 
-describe('the history file on a real disk', { timeout: 60_000 }, () => {
+describe('the metrics history file on a real disk', { timeout: 60_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'sy-history-'));
   afterAll(() => rmSync(folder, { recursive: true }));
 

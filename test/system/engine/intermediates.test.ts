@@ -112,7 +112,7 @@ describe('an intermediate CA', () => {
     expect(verified(await signedBy('vault'), 'a.example.test')).toBe('leaf.pem: OK');
   });
 
-  it('is signed from a request, and signs only within its name constraints', async () => {
+  it('is obtained through a certificate signing request, and signs only within its name constraints', async () => {
     const asked = { name: 'asked', subject: '/O=Example, Inc./CN=Orders CA', keyType: 'ec' } as const;
     writeFileSync(company.path('asked.csr'), await cas.request(asked));
     expect(company.openssl('req', '-in', 'asked.csr', '-verify', '-noout', '-text')).toContain('CA:TRUE, pathlen:0');
@@ -129,7 +129,7 @@ describe('an intermediate CA', () => {
     );
   });
 
-  it("must be allowed to sign for a node's new address, unless its client address stays", async () => {
+  it("must have name constraints that permit a moved node's new address, unless the node's address for clients stays the same", async () => {
     company.make('narrow', { by: 'root', extensions: [...AS_AUTHORITY, 'nameConstraints=permitted;DNS:example.test'] });
     await add('narrow', ['narrow.pem', 'narrow.key', 'root.pem']);
     const [issuer, before] = [cas.get('narrow'), { address: 'a.example.test' }];
@@ -210,7 +210,7 @@ describe('a change of the trusted client certificates', () => {
     expect(await refusal(clientCasIn([file('ann.pem')], Date.now()))).toContain('is not a CA');
   });
 
-  it("warns that revoking a CA's serial refuses all its clients, and refuses the cluster's own CA", async () => {
+  it("warns that revoking a CA's serial locks out all its clients, and refuses to revoke the cluster's own CA", async () => {
     const serial = company.openssl('x509', '-in', 'ec.pem', '-noout', '-serial');
     const [change, known] = [{ kind: 'revokeSerial', serial } as const, [company.text('ec.pem')]];
     const { warnings } = await planClientTrustChange(change, { ...facts, before: { clientCas: known, revoked: [] } });

@@ -26,7 +26,7 @@ const kills = Number(process.env['SYNOD_KILLS'] ?? 4);
 const seed = Number(process.env['SYNOD_KILL_SEED'] ?? randomInt(1, 2 ** 31));
 
 describe.skipIf(!hasSshd)(
-  `an apply or destroy whose engine is killed at random moments (seed ${seed})`,
+  `creating or destroying a cluster while the console is killed at random (seed ${seed})`,
   { timeout: 60_000 + 20_000 * kills },
   () => {
     const stateDir = makeStateDir();

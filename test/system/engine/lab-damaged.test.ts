@@ -13,7 +13,7 @@ import {
   withSmallRuntime,
 } from '../../fixtures/engine/engine-under-test.ts';
 
-describe.skipIf(process.platform !== 'linux')('a lab with damaged state files', { timeout: 60_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('a local test lab with damaged state files', { timeout: 60_000 }, () => {
   const stateDir = makeStateDir();
   const dist = join(stateDir, 'dist');
   let under: EngineUnderTest;

@@ -90,7 +90,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     }
   });
 
-  it('has a merged node log that can be followed and paged, and reports lines dropped in a flood', async () => {
+  it('has a merged diagnostic log of all nodes that can be followed and paged, and reports lines dropped in a flood', async () => {
     const of = { kind: 'cluster', clusterId } as const;
     const [node] = (await cluster()).nodes;
     const { hosts } = await under.client.lab.status();
@@ -209,7 +209,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     await eventAbout(/^Partition$/, /^was healed/);
   });
 
-  it('heals a partition automatically when the fault expires', async () => {
+  it('heals an injected partition automatically when it expires', async () => {
     const view = await whole();
     await run({ kind: 'partition', clusterId, links: [{ from: 1, to: 2 }], ttlMs: 2000 });
     const expired = await until('the fault expires', async () => {
@@ -256,7 +256,7 @@ describe('a running cluster', { timeout: 120_000 }, () => {
     expect((await whole()).faults[0]).toMatchObject({ kind: 'pause', state: 'healed', title: `${name} (paused)` });
   });
 
-  it('has its active partition found and healed by a restarted engine', async () => {
+  it("has its injected partition found and healed after the console's backend restarts", async () => {
     const view = await whole();
     const slot = follower(view).memberSlot;
     await run({ kind: 'partition', clusterId, links: isolateMember(slot, [1, 2, 3]), ttlMs: TTL_MS });

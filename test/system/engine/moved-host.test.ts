@@ -133,7 +133,7 @@ describe.skipIf(process.platform !== 'linux')("changing a host's address", { tim
   const placesOf = async ({ client }: EngineUnderTest) =>
     (await client.fleet.get()).hosts.map(({ name, address, port }) => ({ name, address, port }));
 
-  it('(set-up) a second console adopts the cluster and finds no differences', async () => {
+  it('(set-up) a second console starts managing the cluster, and finds no differences from its definition', async () => {
     const path = labLayout(labRootFor(stateDir)).clientKey;
     for (const { name, address, port, user } of (await under.client.fleet.get()).hosts)
       await trusted(second.client, { name, address, port, user, auth: { kind: 'key', path } });
@@ -169,7 +169,7 @@ describe.skipIf(process.platform !== 'linux')("changing a host's address", { tim
     });
   });
 
-  it("reaches a second console as soon as it reads the cluster's record", async () => {
+  it('is picked up by a second console as soon as it reads the cluster definition stored on the hosts', async () => {
     await second.client.fleet.get({ follow: null });
     expect(await placesOf(second)).toEqual(await placesOf(under));
     const { members, differences } = await adopt();
@@ -188,7 +188,7 @@ describe.skipIf(process.platform !== 'linux')("changing a host's address", { tim
     }
   });
 
-  it('can advertise addresses other than the listening one, even if the engine is killed midway', async () => {
+  it('can advertise addresses other than the listening one, even if the console is killed midway', async () => {
     const { name, nodes, heartbeatMs, electionTimeoutMs } = await clusterNow();
     const { hostId, address } = await hostNamed('host-3');
     const { peerPort = 0, clientPort = 0 } = nodes.find((node) => node.hostId === hostId) ?? {};
@@ -221,7 +221,7 @@ describe.skipIf(process.platform !== 'linux')("changing a host's address", { tim
       expect(await memberList(endpoint, tls, 'lb.example.test')).toContainEqual(expect.objectContaining(urls));
   });
 
-  it('leaves nothing to apply on the other hosts once the moved node is removed', async () => {
+  it('leaves no pending configuration change on the other hosts once the moved node is removed', async () => {
     const { hostId } = await hostNamed('host-3');
     const { nodeId = '' } = (await clusterNow()).nodes.find((node) => node.hostId === hostId) ?? {};
     const change = { kind: 'remove', clusterId, nodeId } as const;

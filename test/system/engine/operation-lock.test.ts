@@ -23,7 +23,7 @@ const ports = { peerPort: 17_680, clientPort: 17_679 };
 /** Short, so that an owner's death need not be waited for long; long enough to be renewed in time on a busy computer. */
 const lockSeconds = 12;
 
-describe.skipIf(process.platform !== 'linux')('the operation lock of a cluster', { timeout: 240_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('the lock for changing a cluster', { timeout: 240_000 }, () => {
   const consoles = new Consoles();
   const passphrase = 'correct horse battery staple';
   let resources: EngineResources;

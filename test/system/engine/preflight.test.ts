@@ -16,7 +16,7 @@ import {
   startEngine,
 } from '../../fixtures/engine/engine-under-test.ts';
 
-describe.skipIf(process.platform !== 'linux')('the host check', { timeout: 120_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('the host readiness check', { timeout: 120_000 }, () => {
   const stateDir = makeStateDir();
   const ports = { peerPort: 17_480, clientPort: 17_479 };
   let lab: LabState;
@@ -59,7 +59,7 @@ describe.skipIf(process.platform !== 'linux')('the host check', { timeout: 120_0
     for (const host of lab.hosts) expect(readdirSync(host.home)).toEqual([]);
   });
 
-  it("tests both ports between all hosts, and reports a port in use as another program's", async () => {
+  it("tests the peer and client ports between all hosts, and reports a port in use as another program's", async () => {
     const free = (await check()).links;
     expect(free).toHaveLength(3 * 2 * 2);
     for (const link of free) expect(link).toMatchObject({ verdict: 'pass', roundTripMs: expect.any(Number) });

@@ -97,7 +97,7 @@ describe.skipIf(process.platform !== 'linux')('adding hosts and creating a clust
     );
   });
 
-  it('adding the same login twice is refused', async () => {
+  it('adding a host with the same SSH login twice is refused', async () => {
     const failure = await failureOf(under.client.hosts.add(addressOf(0, { name: 'again' })));
     expect(failure).toMatchObject({ kind: 'duplicateHost', message: expect.stringContaining('op-1') });
   });
@@ -147,7 +147,7 @@ describe.skipIf(process.platform !== 'linux')('adding hosts and creating a clust
     await under.client.hosts.remove({ hostId: added.hostId });
   });
 
-  it('two names of one machine are refused', async () => {
+  it('two host names that lead to the same machine are refused', async () => {
     const address = `::ffff:${labHost(0).address}`;
     const twin = await under.client.hosts.add(addressOf(0, { name: 'twin', address }));
     expect(twin.reachability.state).toBe('reachable');

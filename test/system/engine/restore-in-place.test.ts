@@ -29,7 +29,7 @@ import { LabAddresses } from '../../fixtures/engine/lab-addresses.ts';
 
 const BACKED_UP = { 'k/changed': 'old', 'k/deleted': 'old', 'k/same': 'old' };
 
-describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 240_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('restoring a backup over a live cluster', { timeout: 240_000 }, () => {
   const stateDir = makeStateDir();
   const addresses = new LabAddresses(stateDir);
   const path = join(stateDir, 'night.backup');
@@ -106,7 +106,7 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
   };
   const MISTAKEN = { 'k/added': 'new', 'k/added too': 'new', 'k/changed': 'new', 'k/same': 'old' };
 
-  it('counts the keys that would change, and refuses a wrong name and a rollback without set-aside data', async () => {
+  it('counts the keys that would change, and refuses a wrong cluster name, and a rollback if no pre-restore data was kept', async () => {
     for (const [key, value] of Object.entries(MISTAKEN)) await put(key, value);
     await clients[0].deleteRange({ key: Buffer.from('k/deleted') });
     expect(await previewChange(under.client, { kind: 'clusterRestore', clusterId, source: backup })).toMatchObject({
@@ -138,7 +138,7 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
 
   const previewRollback = () => previewChange(under.client, { kind: 'clusterRestore', clusterId, source: before });
 
-  it('counts the keys that a rollback would change, and leaves no file behind', async () => {
+  it('counts the keys that rolling the restore back would change, and leaves no file behind', async () => {
     await put('k/since', 'new');
     const files = () => readdirSync(join(stateDir, 'clusters', clusterId));
     const filesBefore = files();
@@ -149,7 +149,7 @@ describe.skipIf(process.platform !== 'linux')('a restore in place', { timeout: 2
     expect(files()).toEqual(filesBefore);
   });
 
-  it('says why the keys of a rollback cannot be counted if the set-aside data is damaged', async () => {
+  it('says why the keys that a rollback would change cannot be counted if the kept pre-restore data is damaged', async () => {
     const { generations } = await under.client.restores.setAside({ clusterId });
     const folders = generations.flatMap(({ copies }) =>
       copies.flatMap((copy) => [join(copy.path, 'log'), join(copy.path, 'snapshots')]),

@@ -34,7 +34,7 @@ import { beginRecovery } from '../../fixtures/engine/recovery.ts';
 
 const LOST = ['host-2', 'host-3'];
 
-describe.skipIf(process.platform !== 'linux')('a lost majority that returns', { timeout: 240_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('a lost majority of nodes that comes back', { timeout: 240_000 }, () => {
   const stateDir = makeStateDir();
   const addresses = new LabAddresses(stateDir);
   const name = 'orders';
@@ -104,7 +104,7 @@ describe.skipIf(process.platform !== 'linux')('a lost majority that returns', { 
       (await runChange(under.client, { kind: 'abandon', clusterId }, accepting(INTERRUPTION))).operationId,
     );
 
-  it('keeps serving during an interrupted recovery, which can then only be abandoned', async () => {
+  it('keeps serving if the disaster recovery was interrupted, and that recovery can then only be abandoned', async () => {
     await loseMajority();
     await killAtStep({ stateDir, resources, work: ['recover', name] }, 'Start node');
     under = await startEngine(stateDir, resources);
@@ -151,7 +151,7 @@ describe.skipIf(process.platform !== 'linux')('a lost majority that returns', { 
     await clusterWhere(({ health, unfinished }) => health.level === 'ok' && unfinished.length === 0);
   });
 
-  it('causes a warning while unreachable after a recovery, and its later writes can be saved', async () => {
+  it('causes a warning while it is unreachable after a disaster recovery, and the writes that it accepted since can be saved', async () => {
     await loseMajority();
     under = await startEngine(stateDir, resources);
     await succeeded(under.client, (await beginRecovery(under.client, { clusterId, name })).operationId);

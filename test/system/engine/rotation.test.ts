@@ -130,7 +130,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
 
   const filesNow = () => copyClientFiles(under.client, clusterId);
 
-  it("gives every node new certificates without a restart, and leaves the clients' files and a pending change alone", async () => {
+  it("gives every node new certificates without a restart, and leaves the clients' files and an unapplied settings change alone", async () => {
     const before = { files: await filesNow(), peers: await onHosts('tls/peer.pem'), pids: await pids() };
     const { heartbeatMs, electionTimeoutMs } = await view();
     await under.client.clusters.configure({ clusterId, heartbeatMs: 60, electionTimeoutMs: 400 });
@@ -151,7 +151,7 @@ describe.skipIf(process.platform !== 'linux')('replacing certificates', { timeou
     expect(await under.client.audit.list({ limit: 1 })).toMatchObject([{ kind: 'certificatesRotate', why: 'a test' }]);
   });
 
-  it('replaces the CA despite lost hosts, a renewal and a kill, and refuses old clients only at the end', async () => {
+  it('replaces the CA despite lost hosts, a certificate renewal and a killed console, and refuses old clients only at the end', async () => {
     const [old, before] = [await filesNow(), await pids()];
     const few = await withTwoHostsUnwritable(async () => ended(under.client, await rotate({ authority: true })));
     expect(few.failure?.message).toContain('Only 1 of 3 nodes trust the new CA');

@@ -26,7 +26,7 @@ it('the committed libatomic replacements match a build from their source', () =>
     expect(readFileSync(join(folder, name)).equals(readFileSync(join(sources, name))), name).toBe(true);
 });
 
-it('the atomic compare-and-exchange handles every size and alignment, and loses no update', () => {
+it('the compare-and-exchange of the libatomic replacement handles every size and alignment, and loses no update', () => {
   const option = process.arch === 'x64' ? '-mcx16' : '-mno-outline-atomics';
   const [source, trial] = [join(root, 'test/fixtures/compare-exchange-trial.c'), join(folder, 'trial')];
   run('gcc', '-O2', '-fno-strict-aliasing', '-pthread', option, '-o', trial, source);
@@ -86,7 +86,7 @@ describe.for([
   });
 });
 
-it("the patched runtime prefers the host's libatomic if there is one", () => {
+it("the patched Node.js runtime prefers the host's libatomic if there is one", () => {
   const bindings = run('sh', '-c', 'LD_DEBUG=bindings "$0" --version 2>&1', join(folder, process.arch, 'node'));
   expect(bindings).toMatch(/\/node .* to \S+\/libatomic\.so\.1 .*`__atomic_compare_exchange'/);
 });

@@ -64,7 +64,7 @@ function packageOf(program: string): string {
   return file;
 }
 
-it("the hosts' runtime is described without a download, and downloaded once for all hosts", async () => {
+it('the Node.js runtime for hosts is described without a download, and downloaded once for all hosts', async () => {
   served = readFileSync(packageOf(PROGRAM));
   const runtimes = runtimesWith();
   expect(await runtimes.describe('aarch64', 'db1')).toEqual({ digest: pinned.sha256, bytes: pinned.bytes });
@@ -74,7 +74,7 @@ it("the hosts' runtime is described without a download, and downloaded once for 
   expect(downloads).toBe(1);
 });
 
-it('the runtime is downloaded again if its cached file has changed', async () => {
+it('the Node.js runtime for hosts is downloaded again if its cached file has changed', async () => {
   served = readFileSync(packageOf(PROGRAM));
   const runtimes = runtimesWith();
   writeFileSync(await runtimes.pathFor('aarch64', 'db1'), 'changed');
@@ -86,12 +86,12 @@ it.for([
   ['another package', () => readFileSync(packageOf('short')), /is not the package node-test 1.2.3/],
   ['a page of a proxy', () => Buffer.from('<html>Log in first</html>'), /download failed/],
   ['half a package', () => readFileSync(packageOf(PROGRAM)).subarray(0, 60), /download failed/],
-] as const)('a runtime download is refused if it delivers %s', async ([, content, says]) => {
+] as const)('a Node.js download is refused if it delivers %s', async ([, content, says]) => {
   served = content();
   await expect(shipped(runtimesWith())).rejects.toThrow(says);
 });
 
-it('an installed runtime with a wrong digest is reported, and a copy saved as advised is used', async () => {
+it('a bundled Node.js runtime with a wrong digest is reported, and a copy saved where the error advises is used', async () => {
   const installed = join(folder, 'installed');
   writeFileSync(installed, 'changed');
   const runtimes = runtimesWith({ arm64: installed });
@@ -103,7 +103,7 @@ it('an installed runtime with a wrong digest is reported, and a copy saved as ad
   expect(await shipped(runtimes)).toBe(PROGRAM);
 });
 
-it('a download deletes the remains of an interrupted one, but not those of a running one', async () => {
+it('a download of the Node.js runtime deletes the remains of an interrupted one, but not those of a running one', async () => {
   served = readFileSync(packageOf(PROGRAM));
   const bin = join(folder, 'cache/node-test-1.2.3/bin');
   for (const name of ['.fetching-dead', '.fetching-slow']) {
@@ -116,26 +116,26 @@ it('a download deletes the remains of an interrupted one, but not those of a run
   expect(readdirSync(bin).sort()).toEqual(['.fetching-slow', 'node']);
 });
 
-it('an unreadable installed runtime is skipped, and a download is used instead', async () => {
+it('an unreadable bundled Node.js runtime is skipped, and a download is used instead', async () => {
   served = readFileSync(packageOf(PROGRAM));
   expect(await shipped(runtimesWith({ arm64: folder }))).toBe(PROGRAM);
 });
 
-it('an unwritable runtime cache is reported as such, not as a network failure', async () => {
+it('an unwritable cache for Node.js runtimes is reported as such, not as a network failure', async () => {
   writeFileSync(join(folder, 'cache'), '');
   const { failure } = await shipped(runtimesWith()).catch((error) => error);
   expect(failure.message).toContain('cannot be stored');
   expect(failure.nextStep).toContain(`Make sure that ${join(folder, 'cache')} is a writable directory`);
 });
 
-it('an invalid registry URL is reported, and does not matter if the package is already cached', async () => {
+it("an invalid npm registry URL is reported, and does not matter if the Node.js runtime's package is already cached", async () => {
   vi.stubEnv('npm_config_registry', 'no url');
   await expect(shipped(runtimesWith())).rejects.toThrow('registry setting is not a valid URL');
   copyFileSync(packageOf(PROGRAM), join(folder, 'cache/node-test-1.2.3.tgz'));
   expect(await shipped(runtimesWith())).toBe(PROGRAM);
 });
 
-it('the pinned runtimes match the versions and the digest that npm installs', async () => {
+it('the pinned Node.js runtimes for hosts match the versions and the digest that npm installs', async () => {
   const { optionalDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const pins = Object.values(hostRuntimes);
   expect(Object.fromEntries(pins.map(({ name, version }) => [name, version]))).toEqual(optionalDependencies);

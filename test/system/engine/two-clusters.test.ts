@@ -34,7 +34,7 @@ type Host = (typeof HOSTS)[number];
 
 const runs = process.platform === 'linux' && hasEtcdctl;
 
-describe.skipIf(!runs)('two rival recovered clusters with writes (needs etcdctl)', { timeout: 300_000 }, () => {
+describe.skipIf(!runs)('two diverged recoveries of the same cluster (needs etcdctl)', { timeout: 300_000 }, () => {
   const [annDir, bobDir] = [makeStateDir(), makeStateDir()];
   const addresses = new LabAddresses(annDir);
   const lab = labLayout(labRootFor(annDir));

@@ -124,7 +124,7 @@ const leaksIn = (answers: object) =>
         ?.map((at) => `${name}: ${at}`) ?? [],
   );
 
-it('the engine sends a viewer no key, value, secret or command, and names the author of each change', {
+it('a console user with the viewer role is sent no key, value, secret or command, but sees the author of each change', {
   timeout: 240_000,
 }, async () => {
   const fromUnixMs = Date.now() - 10_000;

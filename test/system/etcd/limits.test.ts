@@ -51,7 +51,7 @@ describe.each(['grpc', 'json'] as const)('under a rate limit, over %s', (way) =>
   });
 });
 
-test('a blocked client cannot delete what it does not hold, or disguise a write as a release', async () => {
+test('a client blocked by an operator cannot delete a lock that it does not hold, or disguise a write as a lock release', async () => {
   const { node, sharing, leaky, tidy } = await serve();
   const [theirs, data] = [base64('theirs'), base64('data')];
   const { ID } = await tidy.must('lease/grant', { TTL: '600' });
@@ -73,7 +73,7 @@ test('a blocked client cannot delete what it does not hold, or disguise a write 
   expect((await Promise.all(repeats)).filter((answer) => 'code' in answer).length).toBeGreaterThan(40);
 });
 
-test('a blocked client can release a lock that this node has not applied yet', async () => {
+test('a client blocked by an operator can release a lock whose acquisition this node has not applied yet', async () => {
   const { node, sharing, leaky, tidy } = await serve();
   const { ID: lease } = await leaky.must('lease/grant', { TTL: '600' });
   sharing.limits.set(limit(0));
@@ -81,7 +81,7 @@ test('a blocked client can release a lock that this node has not applied yet', a
   expect(await leaky.must('kv/deleterange', { key })).toMatchObject({ deleted: '1' });
 });
 
-test('a rate-limited flood has a bounded queue, and blocks neither other clients nor its own releases', async () => {
+test("a rate-limited client's flood of calls has a bounded queue, and blocks neither other clients nor its own lock releases", async () => {
   const { sharing, leaky, tidy, heldBy } = await serve({ keptBytes: 16_000_000 });
   await tidy.must('kv/range', { key });
   const { ID } = await leaky.must('lease/grant', { TTL: '600' });

@@ -10,7 +10,7 @@ import { hasEtcd } from '../../fixtures/etcd/real-etcd.ts';
 const canRun = hasEtcd && hasGoClient && process.getuid?.() === 0 && existsSync('/usr/sbin/nft');
 
 test.skipIf(!canRun)(
-  'watches survive a network outage as on etcd, except at a full node (needs root, nft, etcd and its Go client)',
+  'watches survive a network outage as on etcd, except at a node at its connection limit (needs root, nft, etcd and its Go client)',
   { timeout: 400_000 },
   async () => {
     const story = [process.execPath, join(import.meta.dirname, 'outage-story.ts'), await buildGoClient()];

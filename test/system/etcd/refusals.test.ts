@@ -118,7 +118,7 @@ describe.skipIf(!hasEtcd)('compared with etcd (skipped where it is not installed
     });
   });
 
-  test('a stream with a stale token stays open, and refuses each of its watchers', async () => {
+  test('a watch stream with a stale auth token stays open, and refuses each of its watchers', async () => {
     const refusalsOf = async ({ client }: typeof ours) => {
       const answers = client.answers('watch', Array(200).fill(requestOf('watch')), { token: 'stale' });
       const reasons = [];
@@ -128,7 +128,7 @@ describe.skipIf(!hasEtcd)('compared with etcd (skipped where it is not installed
     expect(await refusalsOf(ours)).toEqual(await refusalsOf(theirs));
   });
 
-  test('1,000 streams that resume with a stale token are all refused inside the stream', async () => {
+  test('1,000 watch streams that resume with a stale auth token each get their refusal as a message inside the stream', async () => {
     const resume = ({ client }: typeof ours) => client.call('watch', requestOf('watch'), { token: 'stale' });
     const { cancel_reason: reason } = await resume(theirs);
     const answers = await Promise.all(Array.from({ length: 1000 }, () => resume(ours)));

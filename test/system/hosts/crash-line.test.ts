@@ -14,7 +14,7 @@ import { labObstacle } from '../../lab/obstacle.ts';
 const PATIENCE = { timeout: 40_000, interval: 1000 };
 
 test.runIf(labObstacle() === null)(
-  'the status and the post-mortem show the signal and the fatal line of a node that crashes at every start',
+  'the status and the incident analysis show the signal and the fatal line of a node that crashes at every start',
   { timeout: 400_000 },
   async () => {
     const [stateDir, lab] = [makeStateDir(), await startLab({ hosts: 1 })];

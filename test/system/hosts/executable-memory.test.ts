@@ -9,7 +9,7 @@ import { startLab } from '../../lab/lab.ts';
 import { labObstacle } from '../../lab/obstacle.ts';
 
 test.runIf(labObstacle() === null)(
-  'the host check fails if cron or the SSH server would start Node without executable memory',
+  'the host readiness check fails if cron or the SSH server would start Node.js without executable memory',
   { timeout: 300_000 },
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'sy-mem-'));

@@ -116,7 +116,7 @@ const faults: readonly Fault[] = [
 ];
 
 describe.skipIf(obstacle !== null)(
-  `faults before and during an apply (skipped: ${obstacle})`,
+  `host faults during an installation (skipped: ${obstacle})`,
   { timeout: 180_000 },
   () => {
     const stateDir = makeStateDir();
@@ -151,7 +151,7 @@ describe.skipIf(obstacle !== null)(
       rmSync(stateDir, { recursive: true, force: true });
     });
 
-    it('the plan warns of a clock that is ten minutes off, and of two hosts with one machine id', async () => {
+    it('the installation plan warns of a clock that is ten minutes off, and of two hosts with one machine id', async () => {
       await lab.host(2).moveClock(600);
       await under.engine.close();
       under = await startEngine(stateDir, resources, slowTimeouts);
@@ -161,7 +161,7 @@ describe.skipIf(obstacle !== null)(
       expect(warnings.join(' ')).toMatch(/db1 and db3 have the same machine id/);
     });
 
-    it.each(faults)('$what: the apply fails, names the host, and leaves it unchanged', async ({ on, ...fault }) => {
+    it.each(faults)('$what: installing fails, names the host, and leaves it unchanged', async ({ on, ...fault }) => {
       const host = lab.host(on);
       // Which also shows that the fault before this one is over.
       const { hash, refusals } = await planned();
@@ -188,7 +188,7 @@ describe.skipIf(obstacle !== null)(
       }
     });
 
-    it('the failed applies have left all hosts unchanged', async () => {
+    it('the failed installations have left all hosts unchanged', async () => {
       expect(await captures()).toEqual(before);
     });
 
@@ -207,7 +207,7 @@ describe.skipIf(obstacle !== null)(
     const inMidUpload = async (host: LabHost) =>
       await until('the upload', async () => (await arrivedBytes(host)) > MEGABYTE, 60_000);
 
-    it('a disk that fills during an upload fails the apply, and leaves no truncated runtime', async () => {
+    it('a disk that fills during an upload fails the installation, and leaves no truncated Node.js runtime', async () => {
       const host = lab.host(2);
       await host.limitRate(SLOW_KBIT);
       const applying = apply();
@@ -226,7 +226,7 @@ describe.skipIf(obstacle !== null)(
       expect(await host.root('find /opt/synod -name node -type f')).toBe('');
     });
 
-    it('a connection lost for good during an upload fails the apply, and keeps the partial upload', async () => {
+    it('a connection lost for good during an upload fails the installation, and keeps the partial upload', async () => {
       const host = lab.host(2);
       await host.limitRate(SLOW_KBIT);
       const applying = apply();
@@ -243,7 +243,7 @@ describe.skipIf(obstacle !== null)(
       await reconnect(host);
     });
 
-    it('an apply resumes by itself when a lost connection comes back', async () => {
+    it('an installation resumes by itself when a lost connection comes back', async () => {
       const host = lab.host(2);
       const was = await arrivedBytes(host);
       const applying = apply();

@@ -16,7 +16,7 @@ const nodeId = 'n-test0001';
 const place = hostPaths('home', '/home/plain');
 const { unit } = place.node(nodeId);
 
-describe.skipIf(obstacle !== null)(`a node in home mode (skipped: ${obstacle})`, { timeout: 5 * PATIENCE_MS }, () => {
+describe.skipIf(obstacle !== null)(`a node in a home dir (skipped: ${obstacle})`, { timeout: 5 * PATIENCE_MS }, () => {
   let lab: Lab;
   let host: LabHost;
 

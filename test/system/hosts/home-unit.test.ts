@@ -34,14 +34,14 @@ describe.skipIf(obstacle !== null)(`with KillUserProcesses=yes (skipped: ${obsta
 
   const solo = { name: 'solo', peerPort: null, clientPort: null };
 
-  it('a plan is refused for a user who cannot enable lingering', async () => {
+  it('an installation is refused for a user who cannot enable systemd lingering', async () => {
     const hostId = await addLabHost(under.client, lab.host(1), { name: 'plain', user: 'plain' });
     const { refusals } = await previewChange(under.client, { kind: 'clusterCreate', ...solo, hostIds: [hostId] });
     expect(refusals).toEqual([expect.stringMatching(/KillUserProcesses.*enable-linger plain/)]);
     await under.client.hosts.remove({ hostId });
   });
 
-  it('the system mode refuses only a data directory that is under /home or too small', async () => {
+  it('a system-wide installation refuses only a data directory that is under /home or too small', async () => {
     const host = lab.host(1);
     const hostId = await addLabHost(under.client, host, { name: 'root', user: 'root' });
     const refusals = async (dataFolders: Record<string, string>) =>

@@ -43,7 +43,7 @@ describe.skipIf(obstacle !== null)(`reading a host's journal (skipped: ${obstacl
     expect(twice?.identifier?.split(' ').sort()).toEqual(['one', 'two']);
   });
 
-  it('replaces very long lines with a placeholder if a page has too many of them', async () => {
+  it('replaces very long lines with a placeholder if a page of results has too many of them', async () => {
     await write(`MESSAGE=${'long '.repeat(9000)}`, 400);
     const entries = await page(400);
     expect(entries).toHaveLength(400);

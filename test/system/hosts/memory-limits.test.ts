@@ -72,7 +72,7 @@ describe.skipIf(obstacle !== null)(`hosts with memory limits (skipped: ${obstacl
     rmSync(stateDir, { recursive: true, force: true });
   });
 
-  it('the smallest node sets the quota for all nodes, and the status names its host', async () => {
+  it('the node with the least memory determines the storage quota of all nodes, and the status names its host', async () => {
     await snapshotWhere(under.client, ({ clusters }) =>
       (clusters[0]?.nodes ?? []).every(({ sample }) => sample?.store.limitedBy === 3),
     );
@@ -88,7 +88,7 @@ describe.skipIf(obstacle !== null)(`hosts with memory limits (skipped: ${obstacl
     expect(refusals).toEqual([expect.stringContaining('db4 has memory for only 44.8 MiB')]);
   });
 
-  it('a small node catches up without running out of memory after all keys were replaced', async () => {
+  it('a node with little memory catches up without running out of memory after all keys were replaced', async () => {
     const { client } = under;
     const nodeId = (await nodes())[2]?.nodeId ?? '';
     await succeeded(client, (await runChange(client, { kind: 'nodeStop', clusterId, nodeId })).operationId);

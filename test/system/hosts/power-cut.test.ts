@@ -22,7 +22,7 @@ const obstacle = labObstacle();
 const USERS = ['plain', 'deploy', 'ops'] as const;
 const OWN_JOB = '17 3 * * * echo "100\\% mine"';
 
-describe.skipIf(obstacle !== null)(`the home installation mode (skipped: ${obstacle})`, { timeout: 240_000 }, () => {
+describe.skipIf(obstacle !== null)(`installing in a user's home (skipped: ${obstacle})`, { timeout: 240_000 }, () => {
   const stateDir = makeStateDir();
   const hostIds = new Map<string, string>();
   let lab: Lab;
@@ -61,7 +61,7 @@ describe.skipIf(obstacle !== null)(`the home installation mode (skipped: ${obsta
     expect((await previewChange(under.client, { ...request, allowUnsafeDisk: true })).refusals).toEqual([]);
   });
 
-  it('refuses a node that would not start at boot unless the mode is explicit, and repairs it later', async () => {
+  it('refuses a node that would not start at boot unless this installation mode was chosen explicitly, and sets up its start at boot later', async () => {
     const { client } = under;
     await lab.host(1).root('echo plain > /etc/cron.deny');
     expect(await previewChange(client, requestFor('plain'))).toMatchObject({

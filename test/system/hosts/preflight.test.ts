@@ -22,7 +22,7 @@ import { buildLightResources } from '../../fixtures/hosts/lab-fleet.ts';
 const obstacle = labObstacle();
 const twins = 'c0ffee00c0ffee00c0ffee00c0ffee00';
 
-describe.skipIf(obstacle !== null)(`the host check on real hosts (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
+describe.skipIf(obstacle !== null)(`the host readiness check (skipped: ${obstacle})`, { timeout: 180_000 }, () => {
   const stateDir = makeStateDir();
   let lab: Lab;
   let under: EngineUnderTest;

@@ -11,7 +11,7 @@ import { labObstacle } from '../../lab/obstacle.ts';
 const obstacle = labObstacle();
 
 it.skipIf(obstacle !== null)(
-  `the host check reports a read-only /tmp, and a node starts once its advice is followed (skipped: ${obstacle})`,
+  `the host readiness check reports a read-only /tmp, and a node starts once its advice is followed (skipped: ${obstacle})`,
   { timeout: 900_000 },
   async () => {
     const dir = makeStateDir();

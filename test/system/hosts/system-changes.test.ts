@@ -30,7 +30,7 @@ import { handshakes, packetRound, tracesOn } from './packet-round.ts';
 
 const obstacle = labObstacle();
 
-describe.skipIf(obstacle !== null)(`a cluster in system mode (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
+describe.skipIf(obstacle !== null)(`a system-wide cluster (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
   const stateDir = makeStateDir();
   const path = join(stateDir, 'orders.backup');
   let lab: Lab;
@@ -161,7 +161,7 @@ describe.skipIf(obstacle !== null)(`a cluster in system mode (skipped: ${obstacl
     for (const host of first) expect(await host.root('find /var/lib/synod /srv/data -name "seed*"')).toBe('');
   });
 
-  it('is restored in place, and rolled back to set-aside data that root owns', async () => {
+  it('is restored from a backup in place, and rolled back to the kept pre-restore data, which root owns', async () => {
     const { fleet } = under.client;
     const id = (await fleet.get()).clusters.find(({ name }) => name === 'copy')?.clusterId ?? '';
     const confirmed = async (request: ChangeRequestOf<'clusterRestore' | 'setAsideDelete'>) =>
@@ -190,7 +190,7 @@ describe.skipIf(obstacle !== null)(`a cluster in system mode (skipped: ${obstacl
     expect(seen).toBe('1\n1\n');
   });
 
-  it('writes backups to a directory that was mounted later, without an apply', async () => {
+  it('writes backups to a directory that was mounted later, without being reconfigured', async () => {
     const { client } = under;
     // The data disks have no room for backups.
     const copy = {
@@ -213,7 +213,7 @@ describe.skipIf(obstacle !== null)(`a cluster in system mode (skipped: ${obstacl
     await onAll('groupdel backups');
   });
 
-  it("gets a packet fault that resets only one host's clients, and only on its own port", async () => {
+  it('can have a packet filter fault injected that resets only the client connections from one host, and only on its own port', async () => {
     const { fleet } = under.client;
     const copy = (await fleet.get()).clusters.find(({ name }) => name === 'copy');
     const aim = { clusterId: copy?.clusterId ?? '', nodeIds: [copy?.nodes[0]?.nodeId ?? ''], clients: ['db2'] };
@@ -228,7 +228,7 @@ describe.skipIf(obstacle !== null)(`a cluster in system mode (skipped: ${obstacl
     expect(await tracesOn(lab.host(1))).toBe('');
   });
 
-  it(`has packet faults that expire although console, agents and nodes are killed (seed ${crashSeed})`, async () => {
+  it(`has injected packet filter faults that expire although the console, its host agents and nodes are killed (seed ${crashSeed})`, async () => {
     await under.engine.close();
     onTestFinished(async () => void (under = await startEngine(stateDir, resources)), 60_000);
     const ports = first.flatMap(({ address: host }) => [2379, 2380].map((port) => ({ host, port })));

@@ -110,7 +110,7 @@ describe.skipIf(obstacle !== null)(`a node's systemd unit (skipped: ${obstacle})
   };
   const stateOf = async (pid: number) => (await host.root(`ps -o state= -p ${pid}`)).trim();
 
-  it('allows only pauses below the watchdog timeout, which end even if the agent is killed', async () => {
+  it('allows only injected pauses shorter than the watchdog timeout, which end even if the host agent is killed', async () => {
     const { pid, restarts } = await service();
     const refusal = await agent.refusal('injectFault', pauseOf(15_001));
     expect(refusal).toMatchObject({ kind: 'refused', message: expect.stringMatching(/watchdog/) });
@@ -140,7 +140,7 @@ describe.skipIf(obstacle !== null)(`a node's systemd unit (skipped: ${obstacle})
     await host.root('rm /etc/systemd/logind.conf.d/kill.conf && systemctl restart systemd-logind');
   });
 
-  it('keeps a stopped node down until the fault is healed', async () => {
+  it('keeps a node that fault injection has stopped down until the fault is lifted', async () => {
     const faultId = 'f-test0002';
     await agent.call('injectFault', { nodeId, lease: { faultId, ttlMs: 600_000, fault: { kind: 'stop' } } });
     const waits = async () =>
@@ -152,7 +152,7 @@ describe.skipIf(obstacle !== null)(`a node's systemd unit (skipped: ${obstacle})
     await until('figures', () => agent.latest(nodeId)?.node, PATIENCE_MS);
   });
 
-  it('restarts the node when a kill fault expires, even if the agent is dead', async () => {
+  it('restarts the node when an injected kill fault expires, even if the host agent is dead', async () => {
     const pid = await ofUnit('MainPID');
     await agent.call('injectFault', { nodeId, lease: { faultId: 'f-test0003', ttlMs: 2000, fault: { kind: 'kill' } } });
     agent.process.kill('SIGKILL');

@@ -22,7 +22,7 @@ import { labObstacle } from '../../lab/obstacle.ts';
 const obstacle = labObstacle();
 const QUOTA = 64 * 2 ** 20;
 
-describe.skipIf(obstacle !== null)(`a second console (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
+describe.skipIf(obstacle !== null)(`a second admin console (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
   const folder = makeStateDir();
   const engines: EngineUnderTest[] = [];
   let lab: Lab;
@@ -79,7 +79,7 @@ describe.skipIf(obstacle !== null)(`a second console (skipped: ${obstacle})`, { 
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it("shows the first console's node replacement, silence, setting and stop, with their authors", async () => {
+  it("shows the first console's node replacement, alert silence, changed setting and node stop, with their authors", async () => {
     const place = { hostId: await hostAt(ann, 'a4'), dataFolder: null, peerPort: null, clientPort: null };
     const change = { kind: 'replace', ...(await nodeAtAnn('orders', 'a3')), ...place } as const;
     await done(
@@ -117,11 +117,11 @@ describe.skipIf(obstacle !== null)(`a second console (skipped: ${obstacle})`, { 
     );
   });
 
-  it('refuses a reboot that would lose the quorum because the first console has moved a node there', async () => {
+  it('refuses a host reboot that would lose the quorum because the first console has moved a node there', async () => {
     expect(await refusedReboot()).toMatch(/orders.*quorum/);
   });
 
-  it('refuses a reboot that would lose the quorum of a cluster that it has not adopted', async () => {
+  it('refuses a host reboot that would lose the quorum of a cluster that only the other console manages', async () => {
     await done(runChange(ann, { kind: 'nodeStart', ...(await nodeAtAnn('orders', 'a1')) }));
     await done(runChange(ann, { kind: 'nodeStop', ...(await nodeAtAnn('shop', 'a3')) }, accepting(INTERRUPTION)));
     await snapshotWhere(bob, ({ clusters: [one] }) => one?.health.level === 'ok');

@@ -11,7 +11,7 @@ import { labObstacle } from '../../lab/obstacle.ts';
 const obstacle = labObstacle();
 
 it.skipIf(obstacle !== null)(
-  `a host is refused maintenance if it runs a system-mode node of an unadopted cluster (skipped: ${obstacle})`,
+  `a host is refused maintenance if it runs a system-wide node of a cluster that this console does not manage (skipped: ${obstacle})`,
   { timeout: 900_000 },
   async () => {
     const dirs = [makeStateDir(), makeStateDir()] as const;

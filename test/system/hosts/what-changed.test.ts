@@ -43,7 +43,7 @@ const EXPECTED = [
 const linesOf = ({ report }: IncidentExplanation) => report?.whatChanged?.changes.map(describeChange) ?? [];
 const missingIn = (lines: string[]) => EXPECTED.filter((wanted) => !lines.some((line) => wanted.test(line)));
 
-describe.skipIf(obstacle !== null)(`what changed (skipped: ${obstacle})`, { timeout: 120_000 }, () => {
+describe.skipIf(obstacle !== null)(`the log of changes to hosts (skipped: ${obstacle})`, { timeout: 120_000 }, () => {
   const stateDir = makeStateDir();
   let lab: Lab;
   let under: EngineUnderTest;
@@ -116,7 +116,7 @@ describe.skipIf(obstacle !== null)(`what changed (skipped: ${obstacle})`, { time
     rmSync(stateDir, { recursive: true, force: true });
   });
 
-  it("the explanation lists each change, also those that were undone, and neither the secret nor Synod's own work", async () => {
+  it("lists each change in the incident analysis, even reverted ones, but no secret and none of Synod's own work", async () => {
     const explanation = await under.client.causes.explain(period);
     const lines = linesOf(explanation);
     expect(missingIn(lines), lines.join('\n')).toEqual([]);
@@ -133,14 +133,14 @@ describe.skipIf(obstacle !== null)(`what changed (skipped: ${obstacle})`, { time
     expect(new Set(forViewers)).toEqual(new Set(['db2: ops used sudo to run [withheld]']));
   });
 
-  it("the firewall's helper runs with limits on its memory and CPU time", async () => {
+  it('reads the firewall rules with a helper that has limits on its memory and CPU time', async () => {
     const shown = await lab
       .host(1)
       .root("systemctl show -p LimitDATA,MemoryMax,CPUQuotaPerSecUSec 'synod_firewall-*@*'");
     expect(shown.match(/=\d/g), shown).toHaveLength(3);
   });
 
-  it('a bundle lists each change without the secret, and replaces addresses and users on request', async () => {
+  it('is exported in an incident file without the secret, and with addresses and users replaced on request', async () => {
     const exported = async (replaceAddresses: boolean) => {
       const { base64 } = await under.client.bundles.export({ ...period, replaceAddresses });
       return readBundle(new Blob([Buffer.from(base64, 'base64')]));
@@ -153,7 +153,7 @@ describe.skipIf(obstacle !== null)(`what changed (skipped: ${obstacle})`, { time
       expect(JSON.stringify(replaced).includes(name), name).toBe(false);
   });
 
-  it("a host that hangs is named as unread, and the other hosts' changes are still listed", async () => {
+  it("names a host that hangs as unread, and still lists the other hosts' changes", async () => {
     await lab.host(3).freeze();
     const explanation = await under.client.causes.explain(period).finally(() => lab.host(3).thaw());
     expect(explanation.report?.whatChanged?.unread.join('\n')).toMatch(/^db3: The host's logs could not be read/m);

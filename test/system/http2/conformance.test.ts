@@ -103,7 +103,7 @@ test.each<[string, number, Buffer[]]>([
     protocolError,
     [settings(), unended, frame(http2FrameType.ping, 0, { payload: Buffer.alloc(8) })],
   ],
-])('the server closes the connection for %s', async (_, code, frames) => {
+])('the HTTP/2 server closes the connection for %s', async (_, code, frames) => {
   const client = connect().send(HTTP2_PREFACE, ...(frames.length > 0 ? frames : [open(1)]));
   expect(await client.goaway()).toBe(code);
   expect(server.closed).toBe(server.opened);
@@ -116,7 +116,7 @@ test.each<[string, number, Buffer[]]>([
   ['HEADERS that go on after a body', protocolError, [open(1), data(1, 'x'), open(1)]],
   ['a request without a path', protocolError, [open(1, true, Buffer.from([0x83, 0x86]))]],
   ['PRIORITY of 4 bytes', frameSizeError, [open(1), frame(http2FrameType.priority, 1, { payload: Buffer.alloc(4) })]],
-])('the server resets only the stream for %s', async (_, code, frames) => {
+])('the HTTP/2 server resets only the stream for %s', async (_, code, frames) => {
   const client = connect()
     .begin()
     .send(...frames);
@@ -126,7 +126,7 @@ test.each<[string, number, Buffer[]]>([
   expect(client.body(3).toString()).toBe('alive');
 });
 
-test('the server accepts padding, priorities, continuations, trailers and unknown frames, byte by byte', async () => {
+test('the HTTP/2 server accepts padding, priorities, continuations, trailers and unknown frames, byte by byte', async () => {
   const client = connect();
   const bytes = Buffer.concat([
     HTTP2_PREFACE,
@@ -148,7 +148,7 @@ test('the server accepts padding, priorities, continuations, trailers and unknow
   expect(server.headers[0]?.get(':path')).toBe('/echo');
 });
 
-test('the server echoes a PING, and acknowledges SETTINGS', async () => {
+test('the HTTP/2 server echoes a PING, and acknowledges SETTINGS', async () => {
   const client = connect()
     .begin()
     .send(frame(http2FrameType.ping, 0, { payload: Buffer.from('12345678') }));
@@ -169,7 +169,7 @@ test('the server sends an HPACK table size update only in its first headers afte
   expect(client.of(http2FrameType.headers, 3)[0]?.payload[0]).toBe(0x88);
 });
 
-test("the server obeys a stream's flow-control window as it grows and shrinks", async () => {
+test("the HTTP/2 server obeys a stream's flow-control window as it grows and shrinks", async () => {
   const client = connect()
     .begin(settings([4, 10]))
     .send(open(1), data(1, '0123456789abcdefghij', true));
@@ -189,7 +189,7 @@ test("the server obeys a stream's flow-control window as it grows and shrinks", 
   expect(client.body(1).toString()).toBe('0123456789abcdefghij');
 });
 
-test("all streams share the connection's flow-control window", async () => {
+test("all HTTP/2 streams share the connection's flow-control window", async () => {
   const client = connect().begin(settings([4, 2 ** 20]));
   for (const streamId of [1, 3])
     client.send(open(streamId), ...Array.from({ length: 4 }, () => data(streamId, Buffer.alloc(10_000))));
@@ -198,7 +198,7 @@ test("all streams share the connection's flow-control window", async () => {
   await until('the rest', () => client.body(1).length + client.body(3).length === 80_000);
 });
 
-test('the server grants new flow-control window as it consumes a large body', async () => {
+test('the HTTP/2 server grants new flow-control window as it consumes a large body', async () => {
   const chunk = data(1, Buffer.alloc(16_000));
   // The echo cannot leave: only what the server takes back counts.
   const client = connect()
@@ -209,7 +209,7 @@ test('the server grants new flow-control window as it consumes a large body', as
   expect(client.of(http2FrameType.rstStream, 1)).toEqual([]);
 });
 
-test('streams beyond the concurrency limit are refused, and the others are served', async () => {
+test('HTTP/2 streams beyond the concurrency limit are refused, and the others are served', async () => {
   const client = connect().begin();
   for (let at = 0; at < MAX_HTTP2_STREAMS + 476; at++) client.send(open(2 * at + 1));
   await until('all', () => client.frames.filter(({ type }) => type === http2FrameType.rstStream).length === 476);
@@ -219,7 +219,7 @@ test('streams beyond the concurrency limit are refused, and the others are serve
   await client.answered(1);
 });
 
-test('5,000 cancelled streams are closed without affecting another stream', async () => {
+test('5,000 cancelled HTTP/2 streams are closed without affecting another stream', async () => {
   const client = connect().begin().send(open(1));
   for (let at = 1; at <= 5000; at++)
     client.send(open(2 * at + 1), frame(http2FrameType.rstStream, 2 * at + 1, { payload: uint32s(8) }));
@@ -228,7 +228,7 @@ test('5,000 cancelled streams are closed without affecting another stream', asyn
   expect([server.opened, server.closed]).toEqual([5001, 5001]);
 });
 
-test('the server closes a connection that provokes over 1,000 stream resets', async () => {
+test('the HTTP/2 server closes a connection that provokes over 1,000 stream resets', async () => {
   const client = connect().begin();
   for (let at = 0; at < 1100; at++) client.send(open(2 * at + 1), frame(8, 2 * at + 1, { payload: uint32s(0) }));
   expect(await client.goaway()).toBe(http2ErrorCode.enhanceYourCalm);
@@ -242,7 +242,7 @@ test.each([0, 500])('the server closes a connection with an endless header block
   expect(await client.goaway()).toBe(http2ErrorCode.enhanceYourCalm);
 });
 
-test('the server closes a connection whose small header block expands to megabytes', async () => {
+test('the HTTP/2 server closes a connection whose small header block expands to megabytes', async () => {
   const field = Buffer.concat([Buffer.from([0x40, 1, 0x61, 0x7f, 0xa1, 0x1e]), Buffer.alloc(4000, 0x61)]);
   const client = connect()
     .begin()
@@ -264,7 +264,7 @@ test.each([
   });
 });
 
-test('the server disconnects a client that reads nothing, and resets a stalled stream', async () => {
+test('the HTTP/2 server disconnects a client that reads nothing, and resets a stalled stream', async () => {
   const slow = connect()
     .begin(settings([4, 2 ** 30]))
     .send(frame(8, 0, { payload: uint32s(2 ** 30) }));
@@ -287,7 +287,7 @@ test('the server disconnects a client that reads nothing, and resets a stalled s
   await until('all closed', () => server.closed === server.opened);
 });
 
-test('a closing connection finishes its open streams, and refuses new ones', async () => {
+test('a closing HTTP/2 connection finishes its open streams, and refuses new ones', async () => {
   const client = connect().begin().send(open(1));
   await until('the stream', () => server.opened === 1);
   server.connections[0]?.close();
@@ -298,7 +298,7 @@ test('a closing connection finishes its open streams, and refuses new ones', asy
   expect(await client.goaway()).toBe(http2ErrorCode.noError);
 });
 
-test('an early response resets the stream with NO_ERROR, and later frames on it are ignored', async () => {
+test('an HTTP/2 response that ends before its request resets the stream with NO_ERROR, and later frames on it are ignored', async () => {
   const client = connect().begin().send(open(1), data(1, 'x'));
   await until('the echo', () => client.body(1).length === 1);
   server.streams[0]?.end(Buffer.from([0x88]));

@@ -74,7 +74,7 @@ test.each([
   expect(server).toMatchObject({ opened: 200, closed: 200 });
 });
 
-test('a stream carries messages in both directions before either side has ended it', async () => {
+test('an HTTP/2 stream carries messages in both directions before either side has ended it', async () => {
   const server = new EchoServer();
   const port = await server.listen();
   closing.push(() => server.close());

@@ -65,7 +65,7 @@ async function portFor(clientCa: string) {
   return { connect, refusals, removeMembers, revoke: (serial: string) => texts.replace(textsWith(serial)) };
 }
 
-it("the client port uses a certificate's last common name, and refuses the console's name", async () => {
+it("the client port takes a certificate's last common name as the user, and refuses the name reserved for the admin console", async () => {
   const { connect } = await portFor('staff');
   expect([await connect('eve'), await connect('ann')]).toEqual([null, 'ann']);
 });

@@ -60,7 +60,7 @@ function statusOf(path: string, isGrpc: boolean): Promise<unknown> {
   }).finally(() => session.destroy());
 }
 
-test('with optional certificates and authentication off, a connection without one is closed', async () => {
+test('with client certificates optional but authentication off, a connection without a certificate is closed', async () => {
   expect([await statusOf('/version', false), await statusOf('/etcdserverpb.KV/Range', true)]).toEqual([
     'closed',
     'closed',
@@ -114,7 +114,7 @@ test('a certificate that no trusted CA has signed is refused, whatever it names'
   );
 });
 
-test('a large request needs a token, and a client with an old token is told to log in', async () => {
+test('with client certificates optional, a large request needs an auth token, and a client with a stale token is told to log in', async () => {
   const client = anonymous();
   const large = { ...own, value: base64('x'.repeat(1_200_000)) };
   const token = await client.login('alice', 'secret of alice');

@@ -127,7 +127,7 @@ test("a restored node starts from its backup's snapshot, and refuses a missing o
   restored.close();
 });
 
-test('a node refuses to start if its data is older than the snapshot that seeded its cluster', {
+test('a node refuses to start if its data is older than the snapshot from which its cluster was restored', {
   timeout: 60_000,
 }, async () => {
   const { node, client } = await loaded(1);

@@ -208,7 +208,7 @@ test("a node refuses to start instead of deleting a file or directory at the adm
   await expectKeys(1);
 });
 
-test('the admin socket disconnects a client that keeps sending requests and reads no responses', async () => {
+test("a node's admin socket disconnects a client that keeps sending requests and reads no responses", async () => {
   node.start();
   await cluster.leader();
   const socket = connect(join(node.dir, 'run/admin.sock')).pause();
@@ -231,7 +231,7 @@ test('a node whose peer port is in use exits, and names the port', async () => {
   await new Promise((resolve) => taken.close(resolve));
 });
 
-test('the admin socket is private to its user, and answers malformed requests with an error', async () => {
+test("a node's admin socket is private to its user, and answers malformed requests with an error", async () => {
   node.start();
   await node.ready();
   const path = join(node.dir, 'run/admin.sock');

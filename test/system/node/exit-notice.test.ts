@@ -12,7 +12,7 @@ import { serializeDuties } from '../../../cluster-node/shared/contract/services/
 import { createTestCluster } from '../../fixtures/test-cluster.ts';
 import { until } from '../../fixtures/until.ts';
 
-test("the peers' alert has the error of a node that exits, and of one that cannot start", {
+test('when a node exits or cannot start, the alert that its peers send includes its error message', {
   timeout: 120_000,
 }, async () => {
   const texts: string[] = [];

@@ -59,7 +59,7 @@ test('a node that missed thousands of writes catches up from the log of its peer
   await cluster.level();
 });
 
-test('a lagging follower never records being caught up at a time when it lacked earlier writes', async () => {
+test('a lagging follower never reports having been up to date as of a time when it lacked earlier writes', async () => {
   const leader = await cluster.leader();
   const behind = cluster.nodes.find((node) => node !== leader) as TestNode;
   const dataDir = join(behind.dir, 'data');

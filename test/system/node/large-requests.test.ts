@@ -22,7 +22,7 @@ const puts = (prefix: string, length: number) =>
     pb.RequestOp.create({ request: { $case: 'requestPut', value: { key: Buffer.from(`${prefix}/${at}`) } } }),
   );
 
-test('every node applies requests above the default limits, whatever its settings and release', {
+test('every node applies requests above the default size limits, whatever its settings and release', {
   timeout: 180_000,
 }, async ({ skip }) => {
   skip(!hasReleased(), 'the released version is not in this copy of the repository');

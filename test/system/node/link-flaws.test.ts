@@ -80,7 +80,7 @@ async function flawAt(peerPort: number, flawOfData: string | null = null): Promi
   });
 }
 
-test('a failed peer handshake is classified, such as a foreign CA, a wrong node or a date not yet valid', async () => {
+test('a failed TLS handshake with a peer is reported with its cause, such as a foreign CA, a wrong node or a certificate not yet valid', async () => {
   const signer = await createCertificateAuthority('c-other001', Date.now());
   expect({
     foreign: await flawAt(await peerWith(keysOf({ signer }))),

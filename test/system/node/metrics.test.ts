@@ -80,7 +80,7 @@ function scrape({ member }: TestNode): Promise<string> {
 const valueOf = (text: string, name: string) =>
   Number(new RegExp(`^${name}(?:\\{[^}]*\\})? (\\S+)$`, 'm').exec(text)?.[1]);
 
-test("a node's metrics agree with its status sample and with the calls that clients made", async () => {
+test("a node's metrics agree with its status report and with the calls that clients made", async () => {
   const leader = await cluster.leader();
   // Probes are no calls of clients.
   await until('probes of all ports', async () =>
@@ -118,7 +118,7 @@ test.skipIf(!hasPromtool)("a node's metrics pass promtool, except for the names 
 
 const hasPrometheus = spawnSync('prometheus', ['--version']).status === 0;
 describe.skipIf(!hasPrometheus)('a Prometheus server', () => {
-  test('scrapes the nodes over TLS, has every series for alerts and dashboards, and supplies history', async () => {
+  test("scrapes the nodes over TLS, has every series for alerts and dashboards, and supplies the console's metrics history", async () => {
     const [port] = await freePorts(1);
     const targets = cluster.nodes.map(({ member }) => `'${member.address}:${member.clientPort}'`).join(', ');
     const config = join(cluster.root, 'prometheus.yml');

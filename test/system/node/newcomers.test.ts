@@ -74,7 +74,7 @@ async function open(): Promise<{ port: number; ofPeer: PeerTls; refusals: string
   return { port, ofPeer: ofPeer as PeerTls, refusals };
 }
 
-test('the peer port keeps at most 64 of 300 silent connections, for 4 s, and still admits a peer', async () => {
+test('the peer port keeps at most 64 of 300 connections that send nothing, closes them after 4 s, and still admits a peer', async () => {
   const { port, ofPeer, refusals } = await open();
   const silent = Array.from({ length: 300 }, () =>
     connect(port, '127.0.0.1')

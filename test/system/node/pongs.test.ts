@@ -73,7 +73,7 @@ async function connected() {
   return { send, next };
 }
 
-it.for(['a heartbeat', 'its delay'])('a pong to a peer is not sent with a write, but after %s', async (cause) => {
+it.for(['a heartbeat', 'its delay'])('a pong waits out write traffic, and is sent after %s', async (cause) => {
   const { send, next } = await connected();
   const answer = next();
   await send(ping, accepted);

@@ -97,7 +97,7 @@ const events: Record<string, (site: BackupSite, random: Random) => Promise<unkno
 };
 
 it.skipIf(process.getuid?.() !== 0)(
-  `the backup destination restores at least the recovery point that the status reports (seed ${crashSeed})`,
+  `the backup destination alone restores at least the revision that the status reports as backed up (seed ${crashSeed})`,
   { timeout: 900_000 },
   async () => {
     const [site, random] = [await BackupSite.open(), new Random(crashSeed)];

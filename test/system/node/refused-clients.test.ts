@@ -51,7 +51,7 @@ function reportOn(fail: () => Promise<unknown>, failure: string, error: RegExp) 
   return until(`the error ${error}`, attempt, WAIT_MS);
 }
 
-test('a TCP check and one wrong password raise nothing', async () => {
+test('a node reports no failing client for bare TCP port checks and a single wrong password', async () => {
   await enableAuth(await clientOf(cluster, node));
   await etcdctl('alice:secret of alice');
   await expect(etcdctl('alice:typo')).rejects.toThrow('authentication failed');
@@ -64,7 +64,7 @@ test('a TCP check and one wrong password raise nothing', async () => {
   expect([serving.refusal, lastingFailuresIn(serving)]).toEqual([null, []]);
 });
 
-test('a user that was never served is reported when its puts are denied, but not for its health checks', async () => {
+test('a node reports a user that it has never served as failing when its puts are denied, but not when only its health checks are', async () => {
   const namesNow = async () => lastingFailuresIn((await node.sample()).serving).map(({ client }) => client);
   for (const name of ['monitor', 'batch'])
     await etcdctl('root:secret of root', { words: ['user', 'add', `${name}:sesame`] });
@@ -75,7 +75,7 @@ test('a user that was never served is reported when its puts are denied, but not
   expect(await namesNow()).toEqual(['batch at 127.0.0.1']);
 });
 
-test('an old password that is retried with a short timeout is reported with its user, and not as timeouts', async () => {
+test('a node reports a client that retries an old password with a short timeout as failed logins of that user, not as timeouts', async () => {
   const found = await reportOn(() => etcdctl('root:old', { timeout: '1s' }), 'unauthenticated', /"root" exists/);
   expect(found).toMatchObject({
     client: 'root at 127.0.0.1',
@@ -85,13 +85,13 @@ test('an old password that is retried with a short timeout is reported with its 
   expect(calls.unauthenticated).toBeGreaterThan(2 * (calls.timedOut ?? 0));
 });
 
-test("a name that the node's certificate lacks is reported", async () => {
+test('a node reports clients that fail because its certificate lacks the host name that they connect to', async () => {
   const endpoint = `https://localhost:${node.member.clientPort}`;
   const found = await reportOn(() => etcdctl('alice:secret of alice', { endpoint, timeout: '1s' }), 'aborted', /lacks/);
   expect(found.lastError).toBe(`the node's certificate lacks the name "localhost", which the client asked for`);
 });
 
-test('a lacking name is also reported if the client checks it only after the handshake', async () => {
+test('a node reports a host name missing from its certificate even if the client checks the name only after the TLS handshake', async () => {
   const to = { host: node.member.address, port: node.member.clientPort, ca: cluster.authority.certificate };
   const attempt = async () => {
     const socket = connectTls({ ...to, servername: 'late.example', checkServerIdentity: () => undefined });

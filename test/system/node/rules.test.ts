@@ -139,7 +139,7 @@ describe.skipIf(!hasPromtool).each([15, 60])('the Prometheus alert rules, with a
   });
 });
 
-test('the alert rules name existing runbooks, and count the same outcomes as failures as a node does', () => {
+test('the Prometheus alert rules name existing runbooks, and count the same call outcomes as failures as a node does', () => {
   expect(runbookSchema.options).toEqual(expect.arrayContaining(all(/runbook: ([\w-]+)/g)));
   const others = callOutcomeNames.filter((name) => countFailedCalls({ [name]: 1 }) === 0).join('|');
   expect(new Set(all(/outcome!~"([^"]+)"/g))).toEqual(new Set([others]));

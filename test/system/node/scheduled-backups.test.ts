@@ -71,7 +71,7 @@ test.skipIf(!hasAge)('a backup is encrypted, on two hosts and at the destination
   expect((await second.sample()).backups).toMatchObject({ lastAtUnixMs: expect.any(Number), trouble: null });
 });
 
-test.skipIf(!hasAge)('the console and age read what the other has encrypted', async () => {
+test.skipIf(!hasAge)('backups encrypted by Synod can be decrypted by the age tool, and the reverse', async () => {
   const text = VALUE.repeat(5000);
   await using file = await open(at('ours.age'), 'wx');
   const sink = await createEncryptingSink(file, [recipient]);

@@ -32,7 +32,7 @@ function isCompacted(client: KvClient, revision: bigint): Promise<boolean> {
     );
 }
 
-test('history is compacted on all nodes, also after the leader was killed', async () => {
+test('key history is compacted automatically on all nodes, also after the leader was killed', async () => {
   cluster = await createTestCluster(3, { autoCompaction: { mode: 'periodic', retentionMs: 1000 } });
   const first = await cluster.begin(WAIT_MS);
   const clients = cluster.clients(cluster.nodes.filter((node) => node !== first));
@@ -81,7 +81,7 @@ test('a node over its quota refuses puts and reports NOSPACE like etcd, until a 
   client.close();
 });
 
-test('the metrics port serves the status pages without a certificate, and no keys', async () => {
+test('the metrics port serves /health, /metrics and similar pages without a client certificate, but not the key-value API', async () => {
   const [port = 0] = await freePorts(1);
   cluster = await createTestCluster(1, { listenMetrics: { address: '127.0.0.1', port } });
   const node = await cluster.begin(WAIT_MS);

@@ -22,7 +22,7 @@ const CLUSTER = 'c-test0001';
 const SNAPSHOT_SLOTS = 1024;
 
 test.skipIf(!existsSync('/usr/bin/age'))(
-  'the encrypted log archive has no gap after a destination outage, snapshots and a kill of all nodes',
+  'the encrypted log archive has no gap after an outage of the backup destination, snapshots and a kill of all nodes',
   { timeout: 180_000 },
   async () => {
     const cluster = await createTestCluster(3, {

@@ -153,13 +153,13 @@ test('a snapshot transfer discards the partial data of a different snapshot', as
   expect(Buffer.concat(sink.kept).equals(bytes)).toBe(true);
 });
 
-test('a fetch fails with the reason if the peer has no snapshot that is new enough', async () => {
+test('a snapshot fetch fails with the reason if the peer has no snapshot that is new enough', async () => {
   const { fetch } = await open(randomBytes(10));
   const failure = /no snapshot from node-1 \(127\.0\.0\.1:\d+\): the newest snapshot here is of slot 700/;
   await expect(fetch(new MemorySink(), 701)).rejects.toThrow(failure);
 });
 
-test('a fetch with an upper slot limit gets that snapshot, and never a newer one', async () => {
+test("a snapshot fetch with an upper slot limit gets the peer's snapshot within that limit, and never a newer one", async () => {
   const { fetch } = await open(randomBytes(10));
   expect(await fetch(new MemorySink(), 700, 700)).toBe(700);
   await expect(fetch(new MemorySink(), 600, 600)).rejects.toThrow('no snapshot up to slot 600 is here');

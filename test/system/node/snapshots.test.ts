@@ -68,7 +68,7 @@ async function stop(node: TestNode): Promise<void> {
   expect(await node.exited()).toBe(nodeExitCodes.stopped);
 }
 
-test('a node behind the trimmed logs catches up by an interrupted snapshot transfer, with no election', async () => {
+test("a node that is behind its peers' trimmed logs catches up from a snapshot although the transfer is interrupted, and causes no election", async () => {
   const absent = cluster.node(3);
   const others = [cluster.node(1), cluster.node(2)];
   await absent.kill();

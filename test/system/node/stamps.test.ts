@@ -91,7 +91,7 @@ it("all nodes agree on each write's author and time, despite restarts and a lead
   expect((await stampsAt(wrong, 'k')).at(-1)?.atUnixMs).toBeLessThanOrEqual(Date.now());
 });
 
-it('enabling change recording on existing data stamps only later writes with author and time', async () => {
+it('turning on the recording of write authors in an existing cluster gives only later writes an author and a time', async () => {
   const snapshotRule = { slotInterval: 1024, minBytes: 0, maxSlots: 1024 };
   cluster = await createTestCluster(3, { snapshotRule });
   const [first, , last] = cluster.nodes as [TestNode, TestNode, TestNode];

@@ -111,7 +111,7 @@ test('a leadership transfer makes the requested member the leader, and loses no 
   await expectNothingLost(writer);
 });
 
-test('a partitioned leader steps down, the majority keeps writing, and the fault expires by itself', async () => {
+test('a partitioned leader steps down, the majority keeps writing, and the injected partition expires by itself', async () => {
   const leader = await cluster.leader();
   const majority = others(leader);
   const writer = cluster.write(majority[0] as TestNode, 'cut');
@@ -154,7 +154,7 @@ test('a partitioned leader steps down, the majority keeps writing, and the fault
   expect(campaigns.filter((event) => !event.text.includes('transferred'))).toEqual([]);
 });
 
-test('a fault can be healed before it expires, and healing it twice is not an error', async () => {
+test('an injected fault can be lifted before it expires, and lifting it twice is not an error', async () => {
   const node = cluster.node(1);
   const links = [{ from: 1, to: 2 }];
   await node.admin('injectFault', { faultId: 'f-heal0001', fault: { kind: 'partition', links }, ttlMs: 60_000 });

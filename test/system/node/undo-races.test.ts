@@ -27,12 +27,12 @@ const REQUEST_BYTES = 512;
 vi.setConfig({ testTimeout: 30_000 * SEEDS });
 afterEach(() => vi.restoreAllMocks());
 
-it('an undo that races with other writes never overwrites a later change, not even briefly', async () => {
+it('an undo of key changes that races with other writes never overwrites a later change, not even briefly', async () => {
   const site = await start();
   for (let seed = 1; seed <= SEEDS; seed++) expect(await race(site, seed), `seed ${seed}`).toEqual([]);
 });
 
-it('the race checker detects an undo that writes without checking for later changes', async () => {
+it("the test's race checker detects an undo of key changes that writes without checking for later changes", async () => {
   const site = await start();
   vi.spyOn(EtcdClient.prototype, 'writeUnchanged').mockImplementation(async function (
     this: EtcdClient,

@@ -19,7 +19,7 @@ const foreign = { key: base64('b/1') };
 let cluster: TestCluster;
 afterEach(() => cluster.close());
 
-test('a token outlives the node that issued it, certificates name users, and no password is stored', async () => {
+test('an auth token outlives the node that issued it, certificates name users, and no plaintext password is stored', async () => {
   cluster = await createTestCluster(3, calm);
   const leader = await cluster.begin(WAIT_MS);
   const first = await clientOf(cluster, leader);

@@ -34,7 +34,7 @@ systemctl stop 'synod*'; rm -f synod* */synod*; systemctl daemon-reload; ${logOu
 rm -rf /opt/synod /etc/synod /run/synod* ${kept ? '' : '/var/lib/synod'}
 id=$(id -u synod); userdel synod; useradd --system --uid $id other$id; ${NEW_IDENTITY}`;
 
-describe.skipIf(obstacle !== null)(`advice repairs a cluster (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
+describe.skipIf(obstacle !== null)(`CLI advice repairs a cluster (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
   const dir = makeStateDir();
   const key = join(dir, 'key');
   const written: string[] = [];
@@ -113,7 +113,7 @@ describe.skipIf(obstacle !== null)(`advice repairs a cluster (skipped: ${obstacl
     await until('all nodes', async () => /3 of 3 nodes/.test(await synod('cluster status orders')), 60_000);
   }
 
-  describe('in system mode', () => {
+  describe('that is installed system-wide', () => {
     beforeAll(() => create('--place system --data-dir db1=/srv/data --data-dir db2=/srv/data'), 400_000);
     afterAll(() => synod('cluster destroy orders --confirm orders'), 400_000);
     const reinstallOthers = async () => {
@@ -141,7 +141,7 @@ describe.skipIf(obstacle !== null)(`advice repairs a cluster (skipped: ${obstacl
     });
   });
 
-  describe('in home mode', () => {
+  describe('that is installed in home directories', () => {
     beforeAll(async () => {
       await lab.host(1).root('chmod 1777 /srv/data');
       await create('--data-dir db1=/srv/data');

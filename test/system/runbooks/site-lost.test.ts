@@ -18,7 +18,7 @@ const WAIT_MS = 90_000;
 
 type Files = Record<'ca' | 'cert' | 'key', string>;
 
-describe.runIf(hasEtcdctl)('a cluster whose site is lost', { timeout: 400_000 }, () => {
+describe.runIf(hasEtcdctl)('a cluster that has lost all its hosts', { timeout: 400_000 }, () => {
   const site = new Site([...LOST, ...NEW]);
   const backups = join(site.dir, 'backups');
   const hookPaths: string[] = [];
@@ -109,13 +109,13 @@ describe.runIf(hasEtcdctl)('a cluster whose site is lost', { timeout: 400_000 },
     expect([code, said]).toEqual([1, expect.stringMatching(/is not lost: db1, db2 and db3\s+respond/)]);
   });
 
-  it('has a status that names the site-lost runbook and the recovery point', async () => {
+  it('has a status that names the site-lost runbook and the point up to which backups can restore it', async () => {
     for (const host of LOST) await site.cutPower(host);
     const said = await until('the advice', async () => /.*runbook site-lost/.exec(await follow('Symptoms')), WAIT_MS);
     expect(said[0]).toContain('The recovery point is');
   });
 
-  it('is restored on a new console, which says how to add the missing webhook secret', async () => {
+  it('is restored from a new admin console, which says how to add the missing secret of the alert webhook', async () => {
     await site.openNewConsole();
     await site.addHosts(NEW);
     const said = await follow('1. Prepare', '2. Restore', '3. Move the clients', 'Verify the result');
@@ -138,7 +138,7 @@ describe.runIf(hasEtcdctl)('a cluster whose site is lost', { timeout: 400_000 },
     await site.succeeds('synod cluster destroy past --confirm past');
   });
 
-  it('is restored without the CA key, with the new file that clients need named', async () => {
+  it('is restored without the CA key, and the output names the new CA file that clients need', async () => {
     await site.openNewConsole();
     await site.addHosts(NEW);
     const [backup] = globSync(join(backups, '*.backup')).toSorted((a, b) => (a.slice(-28) < b.slice(-28) ? 1 : -1));
@@ -163,7 +163,7 @@ describe.runIf(hasEtcdctl)('a cluster whose site is lost', { timeout: 400_000 },
       await site.succeeds(`synod cluster destroy ${name} --confirm ${name} --accept-loss`);
   });
 
-  it('is restored on its original console, which stops the lost nodes when they return', async () => {
+  it('is restored from its original admin console, which stops the lost nodes when they return', async () => {
     await site.useConsole(firstState);
     expect((await site.run(`synod cluster restore db4:${backups} --at latest --name orders --hosts db4`)).code).toBe(2);
     expect(await follow('2. Restore', 'Verify the result')).not.toContain('alert add');

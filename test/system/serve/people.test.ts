@@ -41,7 +41,7 @@ function useStateDir() {
   };
 }
 
-describe.each(['its own engine', "another process's engine"])('a shared console with %s', (engine) => {
+describe.each(['its own engine', "another process's engine"])('a shared web console with %s', (engine) => {
   const state = useStateDir();
   let other: RunningCommand | null;
   let serve: RunningCommand & { url: string };
@@ -93,7 +93,7 @@ describe.each(['its own engine', "another process's engine"])('a shared console 
     admin.socket.close();
   });
 
-  it('keeps a session when the engine is killed, until the person signs out', async () => {
+  it('keeps a session when the server process is killed, until the person signs out', async () => {
     const secret = await useLink(await state.add('cy', 'operator'));
     const killed = other ?? serve;
     killed.process.kill('SIGKILL');
@@ -181,7 +181,7 @@ describe('single sign-on', () => {
     expect(serve.said()).not.toContain(SSO_CLIENT.clientSecret);
   });
 
-  it('rate-limits failures per client address, but not if the proxy forwards no address', async () => {
+  it('rate-limits failed sign-ins per client address, but not if the proxy forwards no address', async () => {
     for (const address of ['198.51.100.1', ''])
       for (let failures = 0; failures < 20; failures++) await post('/sso/finish?code=x&state=y', '', address);
     expect(await signIn(ada, '198.51.100.1')).toMatchObject({ reason: 'tooManyFailures' });

@@ -11,7 +11,7 @@ import { freePorts } from '../../fixtures/free-ports.ts';
 import { hasNginx, startNginx } from '../../fixtures/serve/nginx.ts';
 import { SignInProvider, SSO_CLIENT } from '../../fixtures/serve/sign-in-provider.ts';
 
-describe.runIf(hasChromium && hasNginx)('a browser behind nginx', { timeout: 120_000 }, () => {
+describe.runIf(hasChromium && hasNginx)('the web console in a browser behind nginx', { timeout: 120_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'sy-'));
   const commands = commandsIn(folder);
   let browser: Browser;
@@ -59,7 +59,7 @@ describe.runIf(hasChromium && hasNginx)('a browser behind nginx', { timeout: 120
     await expect.poll(connections, { interval: 500 }).toBe(1);
   }
 
-  it('redeems a link only on a click, reconnects after a restart, and is signed out on removal', async () => {
+  it('uses up a sign-in link only on a click, reconnects after a server restart, and signs out a person who is removed', async () => {
     const link = (await commands.run('people', 'add', 'wall', '--role', 'viewer')).result['url'] as string;
     const signIn = (page: Page) => page.getByRole('button', { name: 'Sign in this browser' });
     const preview = await open(link);

@@ -12,7 +12,7 @@ import { axeFinds, hasChromium, launchBrowser, openConsole } from '../../fixture
 const withoutPeople = { auditOwner: async () => {}, withLink: async () => null } as never;
 const WINDOW = { colorScheme: 'dark', width: 1280, height: 800 } as const;
 
-describe.runIf(hasChromium)('a browser', { timeout: 60_000 }, () => {
+describe.runIf(hasChromium)('a browser signed in to the web console', { timeout: 60_000 }, () => {
   let browser: Browser;
   let server: ConsoleServer;
   let admitted = 0;
@@ -37,7 +37,7 @@ describe.runIf(hasChromium)('a browser', { timeout: 60_000 }, () => {
 
   const storedIn = (page: Page) => page.evaluate<string>('JSON.stringify(localStorage) + document.cookie');
 
-  it('keeps its session through a reload and in a second tab, and drops the token from the URL', async () => {
+  it('keeps its session through a reload and in a second tab, and drops the sign-in token from the URL', async () => {
     const url = server.newUrl();
     const { page, context } = await connects(() => openConsole(browser, url, WINDOW));
     expect(page.url()).not.toContain('token');
@@ -68,7 +68,7 @@ describe.runIf(hasChromium)('a browser', { timeout: 60_000 }, () => {
     await context.close();
   });
 
-  it('is told how to get a new link if another browser has used its link', async () => {
+  it('is told how to get a new sign-in link if another browser has used its link', async () => {
     const url = server.newUrl();
     const first = await connects(() => openConsole(browser, url, WINDOW));
     const { page, context } = await openConsole(browser, url, WINDOW);

@@ -22,7 +22,7 @@ test.for([
   [50, 'recover: Save the data that exists only in memory'],
   [55, 'restoreAsNew: Report the hosts that did not respond'],
   [60, 'rotation: Install the intermediate CA'],
-] as const)('seed %i reaches the step "%s", and violates no invariant', options, async ([first, step]) => {
+] as const)('simulation seed %i reaches "%s", and breaks no invariant', options, async ([first, step]) => {
   let begun = 0;
   // An operator may change their mind before that step.
   for (let day = 0; day < 10 && begun === 0; day++) {
@@ -42,7 +42,7 @@ test('simulations with point-in-time restores violate no invariant', options, as
   expect(checks).toBeGreaterThan(0);
 });
 
-test('simulations with an interrupted recovery violate no invariant', options, async () => {
+test('simulations with an interrupted disaster recovery violate no invariant', options, async () => {
   const outcomes = [];
   for (const day of [8, 17, 62]) outcomes.push(...(await seeds.run({ seed: FIRST_FRESH_SEED + day, count: 1 })));
   expect(outcomes.filter(({ violation }) => violation !== null)).toEqual([]);
@@ -51,17 +51,17 @@ test('simulations with an interrupted recovery violate no invariant', options, a
   );
 });
 
-test.for(seeds.controls)('the known seed of %s fails only without its guard', options, async (control) => {
+test.for(seeds.controls)('a known seed fails only with the safeguard %s turned off', options, async (control) => {
   const [seed, invariant] = KNOWN_SEEDS[control] ?? assert.fail('the control has no known seed');
   expect(await seeds.run({ seed, count: 1, control })).toMatchObject([{ violation: { invariant } }]);
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
 
-test.for([600_666, 600_687])('seed %i offers no abandonment after serving new data', options, async (seed) => {
+test.for([600_666, 600_687])('a recovery that served new data cannot be abandoned (seed %i)', options, async (seed) => {
   expect(await seeds.run({ seed, count: 1 })).toMatchObject([{ violation: null }]);
 });
 
-test('a restore that is killed while it sends its audit entry counts as finished', options, async () => {
+test('a restore killed while it writes to the audit log counts as finished', options, async () => {
   expect(await seeds.run({ seed: 700_327, count: 1 })).toMatchObject([{ violation: null }]);
 });
 

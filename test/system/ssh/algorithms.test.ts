@@ -17,7 +17,7 @@ import { configuredHome, knownLines } from './configured-place.ts';
 
 it.for(hasRecentSshd ? [] : ['skipped: OpenSSH 10 is not installed'])('%s', (_reason, { skip }) => skip());
 
-describe.runIf(hasRecentSshd)('with algorithm settings', () => {
+describe.runIf(hasRecentSshd)('the built-in SSH client, with ssh_config algorithm settings', () => {
   let host: SshServer;
   let folder: string;
 

@@ -299,7 +299,7 @@ describe.each(servers.filter(({ here }) => here))('an SSH connection over $name'
       }
     });
 
-    it('discards a corrupted partial file and sends everything', async () => {
+    it('discards a corrupted partial file on the host, and sends the whole file again', async () => {
       const { remotePath } = request('corrupted');
       await connection.exec(sh`mkdir -p ${join(remotePath, '..')}`);
       writeFileSync(`${remotePath}.part`, randomBytes(1000));

@@ -65,14 +65,14 @@ it.skipIf(!hasSshd).for([
   expect(`${problem} ${nextStep}`).toMatch(named);
 });
 
-describe('connecting to an unreachable host', () => {
+describe('connecting over SSH to an unreachable host', () => {
   it('reports a refused connection', async () => {
     expect(await failure({ ...target, port: await freePort(), address: '127.0.0.1' })).toMatchObject({
       kind: 'refused',
     });
   });
 
-  it("gives an error that begins with the host's name in the fleet", async () => {
+  it('gives an error that begins with the name that the operator gave the host', async () => {
     const at = { ...target, name: 'alpha', port: await freePort(), address: '127.0.0.1' };
     const { host, message } = await failure(at);
     expect(host).toBe(`alpha (${target.user}@127.0.0.1:${at.port})`);
@@ -168,7 +168,7 @@ describe('host key verification', () => {
   });
 });
 
-describe('logging in', () => {
+describe('logging in over SSH', () => {
   it('says which keys were tried when none is accepted', async () => {
     const path = join(folder, 'stranger');
     execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', path]);
@@ -250,7 +250,7 @@ describe('logging in', () => {
   });
 });
 
-describe('a connection to a host', () => {
+describe('an SSH connection to a host', () => {
   it('reports its loss, backs off, and reconnects when the host is back', async () => {
     const pool = new SshPool({ knownHostsPaths: [] });
     const connection = await pool.connection(target);
@@ -298,7 +298,7 @@ describe('a connection to a host', () => {
   });
 });
 
-describe('closing the pool while a host is frozen', () => {
+describe('closing the SSH connection pool while a host is frozen', () => {
   it('closes the socket, so that the process can exit', async () => {
     const open = () => process.getActiveResourcesInfo().filter((kind) => kind === 'TCPSocketWrap').length;
     const before = open();
@@ -313,7 +313,7 @@ describe('closing the pool while a host is frozen', () => {
   });
 });
 
-describe('after sleep or a network change, the pool', () => {
+describe('after sleep or a network change, the SSH connection pool', () => {
   it('drops a dead connection at once, keeps a live one, and reconnects without back-off', async () => {
     const pool = new SshPool({ knownHostsPaths: [], keepaliveIntervalMs: 600_000, probeTimeoutMs: 500 });
     const connection = await pool.connection(target);

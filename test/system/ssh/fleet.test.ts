@@ -109,7 +109,7 @@ describe.runIf(hasSshd)('hosts of ~/.ssh/config', { timeout: 60_000 }, () => {
     ]);
   });
 
-  it('fail the host check if their configuration is invalid', async () => {
+  it('fail the host readiness check if their configuration is invalid', async () => {
     write('Host bad\n Port many\n');
     const host = {
       name: 'bad',

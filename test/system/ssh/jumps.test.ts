@@ -22,7 +22,7 @@ import {
 
 it.for(hasSshd ? [] : [`skipped: no ${SSHD} here to test against`])('%s', (_reason, { skip }) => skip());
 
-describe.runIf(hasSshd)('jump hosts', { timeout: 60_000 }, () => {
+describe.runIf(hasSshd)('SSH jump hosts', { timeout: 60_000 }, () => {
   let gate: SshServer;
   let second: SshServer;
   let db1: SshServer;

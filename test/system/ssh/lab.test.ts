@@ -43,7 +43,7 @@ async function serverPid(): Promise<number> {
   return (await labStatus(root)).serverPid ?? Number.NaN;
 }
 
-describe('a lab of embedded SSH hosts', () => {
+describe('a lab of local SSH servers that act as test hosts', () => {
   it('starts once, is unchanged by a second start, and can grow', async () => {
     const first = await up(2);
     const pid = await serverPid();
@@ -90,7 +90,7 @@ describe('a lab of embedded SSH hosts', () => {
     expect((await again.exec(sh`cat kept; kill -0 ${sleeper} && echo runs`)).stdout).toBe('kept\nruns\n');
   });
 
-  it('moves to another port when its own was taken meanwhile', async () => {
+  it('moves a host to another port when its port was taken meanwhile', async () => {
     const before = await up(1);
     const { address, sshPort } = before.hosts[0] ?? { address: '', sshPort: 0 };
     process.kill(await serverPid(), 'SIGKILL');
@@ -155,7 +155,7 @@ describe('a lab of embedded SSH hosts', () => {
   });
 });
 
-describe("a lab's directory and processes", () => {
+describe("a local test lab's directory and processes", () => {
   it('are all gone after the lab is removed, whatever ran on it', async () => {
     const lab = await up(2);
     const connection = await pool.connection(targetOf(lab));
@@ -203,7 +203,7 @@ describe("a lab's directory and processes", () => {
     expect(labRootFor(stateDir)).toBe(join(stateDir, 'lab'));
   });
 
-  it("move to a short path of their own if the state directory's path is long", async () => {
+  it("move to a short, private path if the state directory's path is too long for unix sockets", async () => {
     const long = join(folder, 'a-home-with-a-long-name'.repeat(3));
     await mkdir(long, { recursive: true });
     const place = labRootFor(long);
@@ -216,7 +216,7 @@ describe("a lab's directory and processes", () => {
     expect((await labDown(place)).removed).toBe(true);
   });
 
-  describe('the check for leftovers ignores', () => {
+  describe('the check for what a removed test lab has left behind ignores', () => {
     const other = () => join(folder, 'other');
     afterEach(async () => void (await labDown(other())));
 
@@ -245,7 +245,7 @@ describe("a lab's directory and processes", () => {
     });
   });
 
-  describe('the check for leftovers finds', () => {
+  describe('the check for what a removed test lab has left behind finds', () => {
     let planted: ChildProcess | null = null;
     afterEach(() => {
       planted?.kill('SIGKILL');
@@ -300,7 +300,7 @@ it.for(hasSsh ? [] : ['skipped: no /usr/bin/ssh here to try against the embedded
   skip(),
 );
 
-describe.runIf(hasSsh)("OpenSSH's clients against an embedded host", () => {
+describe.runIf(hasSsh)("OpenSSH's clients against a test lab's SSH server", () => {
   let options: string[];
   let lab: LabState;
   beforeEach(async () => {

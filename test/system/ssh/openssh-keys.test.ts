@@ -86,7 +86,7 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
     `Host db1\n HostName 127.0.2.22\n Port ${port}\n User ${place.target.user}\n IdentityAgent none\n ${more}\n`;
 
   it.each(['beside its key', 'by name'])(
-    'uses a certificate (%s), for which the built-in transport recommends it',
+    "uses an SSH certificate (%s), for which the built-in SSH client recommends the system's ssh",
     async (where) => {
       const certificate = where === 'by name' ? key('moved-cert.pub') : `${key('certified')}-cert.pub`;
       if (where === 'by name') execFileSync('mv', [`${key('certified')}-cert.pub`, certificate]);
@@ -104,7 +104,7 @@ describe.runIf(canRun)("logging in with the system's ssh", { timeout: 60_000 }, 
     },
   );
 
-  it('is recommended by the built-in transport for a hardware key', async () => {
+  it("is what the built-in SSH client's error recommends for a hardware key", async () => {
     // The public half as ssh-keygen writes it; there is no hardware here to log in with.
     writeFileSync(`${key('token')}.pub`, 'sk-ssh-ed25519@openssh.com AAAAGnNrLXNzaC1lZDI1NTE5QG9wZW5zc2guY29t ops\n');
     writeFileSync(key('token'), 'a handle that only OpenSSH reads');

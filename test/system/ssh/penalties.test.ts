@@ -54,7 +54,7 @@ describe.runIf(hasRecentSshd)('a jump host with PerSourcePenalties', () => {
     expect(ssh('gate').status).toBe(255);
   });
 
-  it('gets only one refused login from an import, which names it and gives one next step', async () => {
+  it('sees only one failed login during an import of the hosts behind it, whose error names it and gives one next step', async () => {
     home.write(hostsBehind('ProxyJump wrong@gate'));
     mkdirSync(join(folder, '.ssh'));
     writeFileSync(join(folder, '.ssh/config'), `Include ${join(folder, 'ssh_config')}\n`, { mode: 0o600 });
@@ -72,7 +72,7 @@ describe.runIf(hasRecentSshd)('a jump host with PerSourcePenalties', () => {
     expect(ssh('gate').status).toBe(0);
   });
 
-  it.each(['builtin', 'openssh'] as const)('gets one refused login per retry, for all hosts: %s', async (way) => {
+  it.each(['builtin', 'openssh'] as const)('sees one failed login per retry, not per host: %s', async (way) => {
     home.write(hostsBehind('ProxyJump wrong@gate'));
     const errors = await Promise.all(NAMES.slice(0, 8).map((name) => failureOf(name, way)));
     for (const name of NAMES.slice(8)) errors.push(await failureOf(name, way));
@@ -83,7 +83,7 @@ describe.runIf(hasRecentSshd)('a jump host with PerSourcePenalties', () => {
     expect(refusedLogins()).toBe(2);
   });
 
-  it('gets one refused login for all hosts that reach it by a ProxyCommand', async () => {
+  it('sees only one failed login in total for all hosts that are reached through it by a ProxyCommand', async () => {
     home.write(hostsBehind(`ProxyCommand ssh -F ${join(folder, 'ssh_config')} -W %h:%p wrong@gate`));
     for (const name of NAMES)
       expect(await failureOf(name)).toMatchObject({
@@ -93,7 +93,7 @@ describe.runIf(hasRecentSshd)('a jump host with PerSourcePenalties', () => {
     expect(refusedLogins()).toBe(1);
   });
 
-  it('gets only one handshake for all hosts while its key is unknown', async () => {
+  it('sees only one handshake in total for all hosts behind it while its host key is unknown', async () => {
     home.write(hostsBehind('ProxyJump gate'));
     writeFileSync(home.knownHostsPath, '');
     for (const name of NAMES) expect(await failureOf(name)).toMatchObject({ kind: 'hostKeyUnknown' });

@@ -25,7 +25,7 @@ const kinds = [
 ] as const;
 
 for (const [name, isHere, start] of kinds)
-  describe.skipIf(!isHere)(`a shell on ${name}`, { timeout: 60_000 }, () => {
+  describe.skipIf(!isHere)(`an interactive SSH shell on ${name}`, { timeout: 60_000 }, () => {
     const pool = new SshPool({ knownHostsPaths: [] });
     let place: SshServer;
     let shell: HostShell;

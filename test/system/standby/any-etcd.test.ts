@@ -43,7 +43,7 @@ async function startBalancer(targets: readonly string[]) {
   return { endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, open, close };
 }
 
-describe.runIf(hasEtcd && hasEtcdctl)('a standby', { timeout: 400_000 }, () => {
+describe.runIf(hasEtcd && hasEtcdctl)('a standby cluster', { timeout: 400_000 }, () => {
   const site = new Site(['db1']);
   beforeAll(() => site.openPlain(), 300_000);
   afterAll(() => site.close());

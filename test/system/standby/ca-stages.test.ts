@@ -6,7 +6,7 @@ import { Site } from '../runbooks/site.ts';
 import { CURRENT, serviceChecks } from './service.ts';
 import { awaitStatus, WAIT_MS } from './source.ts';
 
-describe('a standby of three nodes, whose source has an intermediate CA', { timeout: 400_000 }, () => {
+describe('a standby cluster whose source cluster has an intermediate CA', { timeout: 400_000 }, () => {
   const site = new Site(['db1', 'db2', 'db3', 'db4']);
   const { synod, filesOf, admits } = serviceChecks(site);
   const awaitHealthy = async () => {
@@ -27,12 +27,12 @@ describe('a standby of three nodes, whose source has an intermediate CA', { time
 
   afterAll(() => site.close());
 
-  it('follows a new intermediate under the same root', async () => {
+  it("takes over the source's new intermediate CA under the same root", async () => {
     expect(await synod('cluster rotate-certificates orders --ca second --yes')).toContain('The standby orders-b has');
     await awaitHealthy();
   });
 
-  it('follows a new CA and a new root in one command, and then admits only the new clients on every node', async () => {
+  it("takes over the source's new CA and new root in one command, and then admits only clients of the new CA on every node", async () => {
     const leaked = await filesOf('orders', 'leaked');
     const said = await synod('cluster rotate-certificates orders --authority --ca third --finish --yes');
     expect(said).toContain('The standby orders-b has the CA');

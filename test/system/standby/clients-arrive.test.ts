@@ -26,7 +26,7 @@ import {
 
 const AWAITS_CLIENTS = 'reports an outage unless a client arrives within 30 s';
 
-describe.runIf(hasEtcd && hasEtcdctl)('after a standby is promoted', { timeout: 400_000 }, () => {
+describe.runIf(hasEtcd && hasEtcdctl)('after a standby takes over from its source', { timeout: 400_000 }, () => {
   const site = new Site(['db1', 'db2', 'db4', 'db5', 'db6']);
   const { synod, filesOf } = serviceChecks(site);
   const alerts: string[] = [];
@@ -94,7 +94,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('after a standby is promoted', { timeout: 
     await until('the incident', async () => /no client/.test(await synod('incident list --cluster orders-b')), WAIT_MS);
   });
 
-  it('tokens work at every node, unless the user was deleted or the password changed', async () => {
+  it("the source's auth tokens work at every node, unless the user was deleted or the password changed", async () => {
     for (const node of await endpointsOf(site, 'orders-b')) {
       const statuses = await Promise.all(['app', 'deleted', 'changed'].map((user) => readWith(node, tokens[user])));
       expect(statuses).toEqual([200, 401, 401]);
@@ -107,7 +107,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('after a standby is promoted', { timeout: 
     await until('the end of the alert', () => alerts.some(isEnd), WAIT_MS);
   });
 
-  it("a failback keeps the tokens of both clusters, even if the successor's site drops all packets", async () => {
+  it("switching back keeps the auth tokens of both clusters valid, even if the former standby's hosts drop all packets", async () => {
     const endpoints = await endpointsOf(site, 'orders-b');
     const last = endpoints.at(-1) ?? '';
     const later = await logIn(last, 'app');
@@ -130,7 +130,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('after a standby is promoted', { timeout: 
     expect(await Promise.all(used.map((token) => readWith(node, token)))).toEqual([200, 200, 401, 401]);
   });
 
-  it("a source etcd's read-only clients are awaited too, and the preview names its users with passwords", async () => {
+  it("it also expects clients that only read from the source etcd, and the takeover's preview names the etcd users with passwords", async () => {
     const { members, etcdctl } = await startSecureEtcd(site, '3.5');
     await using stack = new AsyncDisposableStack();
     for (const member of members) stack.defer(() => member.stop());

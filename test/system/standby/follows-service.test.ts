@@ -6,7 +6,7 @@ import { Site } from '../runbooks/site.ts';
 import { CURRENT, serviceChecks } from './service.ts';
 import { awaitStatus, WAIT_MS } from './source.ts';
 
-describe.runIf(hasEtcdctl)("a standby's copy of its source's settings and CAs", { timeout: 400_000 }, () => {
+describe.runIf(hasEtcdctl)("a standby cluster's copy of its source's settings and CAs", { timeout: 400_000 }, () => {
   const site = new Site(['db1', 'db4']);
   const { synod, serviceOf, filesOf, admits } = serviceChecks(site);
 
@@ -35,7 +35,7 @@ describe.runIf(hasEtcdctl)("a standby's copy of its source's settings and CAs", 
     expect(await synod('cluster apply orders-b --yes')).toContain('Nothing to do');
   });
 
-  it('is reported as out of date after a missed CA rotation, and updated by the promotion', async () => {
+  it('is reported as out of date after a missed CA rotation, and updated when the standby takes over', async () => {
     const leaked = await filesOf('orders', 'leaked');
     await site.cutPower('db4');
     const said = await synod('cluster rotate-certificates orders --authority --finish --yes');
@@ -57,7 +57,7 @@ describe.runIf(hasEtcdctl)("a standby's copy of its source's settings and CAs", 
     ]);
   });
 
-  it('is taken from the successor at a failback, including its new CA and a revoked client', async () => {
+  it('is taken from the cluster that had taken over when service switches back, including its new CA and a revoked client', async () => {
     const before = await filesOf('orders-b', 'before');
     await synod('auth revoke --user app --cluster orders-b --yes');
     await synod('cluster rotate-certificates orders-b --authority --finish --yes');

@@ -5,7 +5,7 @@ import { hasEtcdctl } from '../../fixtures/etcd/real-etcd.ts';
 import { Site } from '../runbooks/site.ts';
 import { acceptsWrites, awaitStatus, etcdctlOf, FOLLOWS } from './source.ts';
 
-test('a standby of an unmanaged cluster follows a deletion over 64 MiB, and later keeps it frozen', {
+test('a standby of a cluster that another console manages replicates a deletion of over 64 MiB, and after taking over keeps the source from accepting writes', {
   timeout: 400_000,
 }, async (t) => {
   t.skip(!hasEtcdctl, 'needs etcdctl');

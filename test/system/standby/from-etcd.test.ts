@@ -28,7 +28,7 @@ import {
 const HOSTS = ['db1', 'db2', 'db3'];
 const HELD_LEASE_SECONDS = 3;
 
-describe.runIf(hasEtcd && hasEtcdctl)('a standby of etcd', { timeout: 400_000 }, () => {
+describe.runIf(hasEtcd && hasEtcdctl)('a standby cluster that replicates etcd', { timeout: 400_000 }, () => {
   const site = new Site(HOSTS);
   let source: Awaited<ReturnType<typeof startSecureEtcd>>;
   let standby: Etcdctl;
@@ -71,7 +71,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('a standby of etcd', { timeout: 400_000 },
     await site.close();
   });
 
-  it('is refused with the cause, before anything is installed', async () => {
+  it('is refused with the cause if its source is unsuitable, before anything is installed', async () => {
     const refusal = async (options: string, stdin = '') => {
       const { code, said } = await site.run(
         `echo ${stdin} | synod standby create orders --hosts db1,db2,db3 --yes ${options}`,
@@ -168,7 +168,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('a standby of etcd', { timeout: 400_000 },
     expect(await acceptsWrites(standby)).toBe(true);
   });
 
-  it('freezes etcd again if its alarm is disarmed, until the promoted standby is destroyed', async () => {
+  it("blocks etcd's writes again after taking over if the blocking alarm is disarmed, until the standby is destroyed", async () => {
     await source.etcdctl('alarm disarm');
     await until('the alarm', async () => (await source.etcdctl('alarm list')).includes('CORRUPT'), WAIT_MS);
     await follow('Before the first write');

@@ -5,7 +5,7 @@ import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, test } from 'vitest';
 import { Site } from '../runbooks/site.ts';
 
-test('a frozen source archives its last writes, and nothing unencrypted once its successor encrypts', {
+test('a cluster that its standby has replaced archives its last writes, and nothing unencrypted once the standby encrypts its backups', {
   timeout: 400_000,
 }, async (t) => {
   const site = new Site(['db1', 'db4']);

@@ -19,7 +19,7 @@ import {
   WAIT_MS,
 } from './source.ts';
 
-describe.runIf(hasEtcdctl)('a frozen source cluster', { timeout: 300_000 }, () => {
+describe.runIf(hasEtcdctl)('a cluster that is frozen because its standby took over', { timeout: 300_000 }, () => {
   const site = new Site(['db1', 'db4']);
   const synod = async (line: string) => (await site.succeeds(`synod ${line}`)).replaceAll(/\s+/g, ' ');
   const isAdmitted = (etcdctl: Etcdctl) =>
@@ -51,7 +51,7 @@ describe.runIf(hasEtcdctl)('a frozen source cluster', { timeout: 300_000 }, () =
 
   afterAll(() => site.close());
 
-  it('stays frozen on return from a disaster, and its unreplicated writes are listed and can be copied', async () => {
+  it('still refuses writes when it returns from a disaster, and its unreplicated writes are listed and can be copied', async () => {
     const source = await etcdctlOf(site, 'orders');
     await synod('node stop node-1 --cluster second --yes');
     const first = Number(/"revision":(\d+)/.exec(await source('put late/1 x -w json'))?.[1]);
@@ -81,7 +81,7 @@ describe.runIf(hasEtcdctl)('a frozen source cluster', { timeout: 300_000 }, () =
     expect((await successor("get '' --prefix --keys-only")).split(/\s+/)).toEqual(['late/1', 'late/2', '']);
   });
 
-  it('cannot be unfrozen by an etcd client, nor by a console while its successor watches it', async () => {
+  it('cannot be unfrozen by an etcd client, nor by a console while the former standby watches it', async () => {
     const source = await etcdctlOf(site, 'orders');
     for (const etcdctl of [source, await asStandbyOn('db4', 'orders')])
       await expect(etcdctl('alarm disarm')).rejects.toThrow('freeze of a standby');
@@ -89,7 +89,7 @@ describe.runIf(hasEtcdctl)('a frozen source cluster', { timeout: 300_000 }, () =
     expect(await acceptsWrites(source)).toBe(false);
   });
 
-  it("stays frozen when its successor is detached, and both refuse the standby's certificate", async () => {
+  it('stays frozen when the former standby is detached from it, and both then refuse the replication certificate', async () => {
     const callers = [await asStandbyOn('db4', 'orders'), await asStandbyOn('db4', 'second')];
     expect(await Promise.all(callers.map(isAdmitted))).toEqual([true, true]);
     await expect(synod('standby detach orders')).rejects.toThrow('standby detach second');
@@ -101,7 +101,7 @@ describe.runIf(hasEtcdctl)('a frozen source cluster', { timeout: 300_000 }, () =
     expect(await acceptsWrites(await etcdctlOf(site, 'orders'))).toBe(false);
   });
 
-  it('is reported as an outage once its successor is destroyed, and the advised command unfreezes it', async () => {
+  it('is reported as an outage once the former standby is destroyed, and the advised command unfreezes it', async () => {
     await synod('cluster destroy second --confirm second --accept-outage');
     await awaitStatus(site, 'orders', /Frozen, and no successor serves its clients.* second was destroyed/);
     expect((await site.run('synod status orders --exit-code')).code).toBe(4);
@@ -113,7 +113,7 @@ describe.runIf(hasEtcdctl)('a frozen source cluster', { timeout: 300_000 }, () =
     await awaitStatus(site, 'orders', /orders \S+ Ready for writes\. /);
   });
 
-  it('lists a standby created from its endpoints, and refuses its certificates once it is destroyed', async () => {
+  it("lists a standby that was created from its endpoints, and refuses that standby's certificates once the standby is destroyed", async () => {
     const { endpoints, tls } = await site.useAccess('synod cluster access orders');
     const from = `--from ${endpoints.join()} --cacert ${tls.ca} --cert ${tls.cert} --key ${tls.key}`;
     await synod(`standby create third --hosts db4 ${from} --yes`);

@@ -22,7 +22,7 @@ import {
 
 const PASSWORD = 'root-password-of-etcd';
 
-describe.runIf(hasEtcd && hasEtcdctl)('a standby that was promoted in place of etcd', { timeout: 300_000 }, () => {
+describe.runIf(hasEtcd && hasEtcdctl)('a standby cluster that has taken over from etcd', { timeout: 300_000 }, () => {
   const site = new Site(['db1']);
   const dataDir = mkdtempSync(join(tmpdir(), 'synod-frozen-etcd-'));
   const alerts: string[] = [];
@@ -70,14 +70,14 @@ describe.runIf(hasEtcd && hasEtcdctl)('a standby that was promoted in place of e
 
   const putLarge = (key: string) => site.run(`head -c 1400000 /dev/zero | tr '\\0' x | ${old.line} put ${key}`);
 
-  it('freezes etcd anew when a NOSPACE alarm has replaced the freeze, and stays healthy', async () => {
+  it("blocks etcd's writes again when a NOSPACE alarm has replaced the alarm that blocked them, and stays healthy", async () => {
     await putLarge('large/3');
     expect(await old('alarm list')).toContain('NOSPACE');
     await until('the freeze', refusesDeletions, WAIT_MS);
     expect(await synod('status orders --exit-code')).toContain('Stop it once its clients have moved');
   });
 
-  it('alerts about writes that etcd accepted while unwatched, and the advised commands copy them', async () => {
+  it('alerts about writes that etcd accepted while the standby could not watch it, and the advised commands copy them', async () => {
     await synod('node stop node-1 --yes');
     await old('alarm disarm');
     // The first write makes room for the others.
@@ -116,14 +116,14 @@ describe.runIf(hasEtcd && hasEtcdctl)('a standby that was promoted in place of e
     );
   });
 
-  it('does not freeze a new, empty etcd with the same id', async () => {
+  it('does not block the writes of a new, empty etcd with the same cluster id', async () => {
     rmSync(join(dataDir, 'member'), { recursive: true });
     etcd.start();
     await awaitStatus(site, 'orders', /finds another etcd in place of its former source/);
     expect([await acceptsWrites(old), await old('alarm list')]).toEqual([true, '']);
   });
 
-  it("is healthy once it is detached, and no longer stores etcd's password", async () => {
+  it("is healthy once it is detached from etcd, and no longer stores etcd's password", async () => {
     expect(filesWithPassword()).toHaveLength(2);
     expect(await synod('standby detach orders')).toMatch(/no longer watches .* Only etcd can revoke the password/);
     expect(filesWithPassword()).toEqual([]);

@@ -69,7 +69,7 @@ function keepWriting(name: string, client: EtcdClient) {
   return written;
 }
 
-it('a promotion killed at any step never lets both sides accept writes, and leaves one that does', {
+it("a standby's takeover that is killed at any step never lets both the standby and its source accept writes, and leaves one that does", {
   timeout: 600_000,
 }, async ({ skip }) => {
   skip(!hasEtcdctl, 'needs etcd 3.4 and etcdctl');

@@ -24,7 +24,7 @@ import {
   WAIT_MS,
 } from './source.ts';
 
-describe.runIf(hasEtcdctl)('a standby of a cluster', { timeout: 400_000 }, () => {
+describe.runIf(hasEtcdctl)('a standby cluster that replicates a source cluster', { timeout: 400_000 }, () => {
   const site = new Site(['db1', 'db4']);
   const alerts: string[] = [];
   const hook = createServer(
@@ -56,7 +56,7 @@ describe.runIf(hasEtcdctl)('a standby of a cluster', { timeout: 400_000 }, () =>
     await site.close();
   });
 
-  it("takes over the source's settings, later revocations and every write when it is promoted", async () => {
+  it("takes over the source's settings, later certificate revocations and every write when it is promoted", async () => {
     const [app, leaver] = [await filesOf('app'), await filesOf('leaver')];
     await synod('standby create orders-b --hosts db4 --of orders --yes');
     await awaitStatus(site, 'orders-b', FOLLOWS);
@@ -104,7 +104,7 @@ describe.runIf(hasEtcdctl)('a standby of a cluster', { timeout: 400_000 }, () =>
     await synod('cluster destroy other --confirm other');
   });
 
-  it('stops and alerts when the source is restored from a backup, and resumes only when asked', async () => {
+  it('stops replicating and alerts when the source is restored from a backup, and resumes only when asked', async () => {
     await synod('cluster backup orders --to old.backup');
     await synod('kv put app/d 4 --cluster orders');
     await synod('cluster restore old.backup --into orders --confirm orders');
@@ -115,7 +115,7 @@ describe.runIf(hasEtcdctl)('a standby of a cluster', { timeout: 400_000 }, () =>
     await awaitStatus(site, 'orders-b', FOLLOWS);
   });
 
-  it('is promoted by the runbook when the source is lost, and freezes the source when it returns', async () => {
+  it("is promoted by the runbook when the source is lost, and blocks the source's writes when it returns", async () => {
     const source = await etcdctlOf(site, 'orders');
     const lease = /lease (\w+)/.exec(await source('lease grant 900'))?.[1];
     const revision = Number(/"revision":(\d+)/.exec(await source(`put app/e 5 --lease ${lease} -w json`))?.[1]);

@@ -12,7 +12,7 @@ import { Site } from '../runbooks/site.ts';
 import { CURRENT, serviceChecks } from './service.ts';
 import { awaitStatus, WAIT_MS } from './source.ts';
 
-describe('a standby whose source was changed by another console', { timeout: 400_000 }, () => {
+describe('a standby whose source cluster another console has changed', { timeout: 400_000 }, () => {
   const site = new Site(['db1', 'db2', 'db4']);
   const { synod, serviceOf, openColleague } = serviceChecks(site);
   const share = join(site.dir, 'share');
@@ -42,7 +42,7 @@ describe('a standby whose source was changed by another console', { timeout: 400
     await site.close();
   });
 
-  it('is reported by its source if it lacks an alert receiver, and gets it when its file is applied', async () => {
+  it("is reported by its source if it lacks the source's alert receiver, and gets the receiver when its definition file is applied", async () => {
     await synod(`alert add orders --name chat --webhook http://127.0.0.1:${(hook.address() as AddressInfo).port}/hook`);
     await until(
       'the alert',
@@ -76,7 +76,7 @@ describe('a standby whose source was changed by another console', { timeout: 400
     expect(leaks()).toEqual([]);
   });
 
-  it('is brought up to date by an apply, and then sends encrypted backups', async () => {
+  it('is brought up to date by "apply", and then sends encrypted backups', async () => {
     expect((await site.run('synod cluster plan orders-b')).said).toMatch(/lacks\s+the\s+backup\s+settings/);
     await synod('cluster apply orders-b --yes');
     await awaitStatus(site, 'orders-b', CURRENT);
@@ -85,7 +85,7 @@ describe('a standby whose source was changed by another console', { timeout: 400
     expect(leaks()).toEqual([]);
   });
 
-  it('keeps following when the only node of its source is replaced', async () => {
+  it('keeps replicating when the only node of its source is replaced', async () => {
     await site.useConsole(consoles.colleague);
     await synod('cluster replace-node orders node-1 db2 --yes --accept-outage');
     await synod('backup configure orders --keep 12h');
@@ -96,7 +96,7 @@ describe('a standby whose source was changed by another console', { timeout: 400
     expect(await awaitStatus(site, 'orders-b', /lacks changes to the backup settings/)).not.toContain('latest writes');
   });
 
-  it('needs --refuse-clients for its promotion if the source is lost, and the console lacks the changes', async () => {
+  it('can take over from a lost source only with --refuse-clients if its console does not know those changes', async () => {
     await site.cutPower('db2');
     await synod('node restart node-1 --cluster orders-b --yes');
     const promote = 'standby promote orders-b --accept-loss --confirm orders-b';

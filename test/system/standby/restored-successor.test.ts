@@ -7,7 +7,7 @@ import { acceptsWrites, type Etcdctl, etcdctlOf, WAIT_MS } from './source.ts';
 
 const RESTORE = 'synod cluster restore orders.backup --name orders --hosts db4';
 
-describe.runIf(hasEtcdctl)('a restore under the original name, on a new console', { timeout: 300_000 }, () => {
+describe.runIf(hasEtcdctl)('restoring a cluster under its old name from a new console', { timeout: 300_000 }, () => {
   const site = new Site(['db1', 'db4']);
   let firstState = '';
   let original: Etcdctl;
@@ -27,12 +27,12 @@ describe.runIf(hasEtcdctl)('a restore under the original name, on a new console'
 
   afterAll(() => site.close());
 
-  it('is refused while the original responds, even without the CA key', async () => {
+  it('is refused while the original cluster responds, even without the CA key', async () => {
     const { code, said } = await site.run(`${RESTORE} --confirm orders`);
     expect([code, said]).toEqual([1, expect.stringContaining('is not lost')]);
   });
 
-  it('needs confirmation, and freezes the original when it returns, even after another restore', async () => {
+  it("needs confirmation, and blocks the original cluster's writes when it returns, even after another restore", async () => {
     const onFirst = (words: string) => site.succeeds(`synod --state ${firstState} ${words}`);
     await onFirst('node stop node-1 --yes');
     await site.succeeds('echo a long passphrase | synod cluster import-keys orders.keys --passphrase-stdin');

@@ -12,7 +12,7 @@ const { synod, serviceOf, filesOf, admits } = serviceChecks(site);
 
 afterAll(() => site.close());
 
-it('a standby of 0.8.0 that has missed a new CA and new settings gets them when it is upgraded', {
+it("a 0.8.0 standby cluster that has missed its source's new CA and settings gets them when it is upgraded", {
   timeout: 600_000,
 }, async ({ skip }) => {
   if (!hasReleased()) skip('needs the history of the repository');

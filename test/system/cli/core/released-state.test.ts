@@ -35,7 +35,7 @@ describe.skipIf(!hasReleased())('an upgrade (skipped: where this copy of the rep
     rmSync(place, { recursive: true });
   }, 60_000);
 
-  test('keeps the fleet, the audit log, the data and a backup', { timeout: 900_000 }, async () => {
+  test('keeps the host list, the audit log, the data and a backup', { timeout: 900_000 }, async () => {
     const backup = join(place, 'orders.backup');
     const released = releasedCommand();
     await run('lab up --hosts 2', released);

@@ -67,7 +67,7 @@ test('no acknowledged write is lost in repeated power cuts', async () => {
   await expectNothingWrong(cluster, load);
 });
 
-test('disks that lose synced writes cause a refusal to start, an alarm or a visibly older value', async () => {
+test('a node whose disk loses synced writes in a power cut refuses to start, raises an alarm or serves a visibly older value', async () => {
   const client = cluster.client(cluster.node(1));
   for (let at = 1; at <= 40; at++) await client.put('key', `value ${at}`, 5000);
   await Promise.all(cluster.nodes.map((node) => node.kill()));

@@ -29,7 +29,7 @@ process.stdout.write(JSON.stringify(said ?? null));`;
   return JSON.parse(said.toString('utf8'));
 }
 
-describe('the secret store', () => {
+describe("the desktop application's secret store", () => {
   it('keeps secrets in memory if there is no keyring', async () => {
     const bus = process.env['DBUS_SESSION_BUS_ADDRESS'];
     delete process.env['DBUS_SESSION_BUS_ADDRESS'];

@@ -148,7 +148,7 @@ describe.skipIf(obstacle !== '')('the desktop application', { timeout: 120_000 }
     expect(await etcdctl('put', 'k', 'v')).toBe('OK');
   });
 
-  it('creates a role and a user, and turns authentication on after showing who is refused', async () => {
+  it('creates a role and a user, and turns authentication on after showing which clients would be refused', async () => {
     await here.goTo('Access');
     await here.at('role-add').click();
     await dialog().getByLabel('Name').fill('app');
@@ -189,7 +189,7 @@ describe.skipIf(obstacle !== '')('the desktop application', { timeout: 120_000 }
     expect(await synod('kv get app/x')).toBe('2');
   });
 
-  it('writes, saves and runs a drill, while authentication is on', async () => {
+  it('writes, saves and runs a fault drill, while authentication is on', async () => {
     await here.goTo('Drills');
     await here.at('drill-new').click();
     await page.getByRole('heading', { name: 'draft 1' }).waitFor();
@@ -204,7 +204,7 @@ describe.skipIf(obstacle !== '')('the desktop application', { timeout: 120_000 }
     expect(await synod('drill list')).toMatch(/^mine\b/m);
   });
 
-  it('has audited each change, and stored no password', async () => {
+  it('has written each change to the audit log, and stored no password', async () => {
     const audit = await synod('audit --json');
     for (const title of [
       'Restore config/limits',

@@ -93,7 +93,7 @@ describe.skipIf(process.platform !== 'linux')('membership changes', { timeout: 6
     return gapMs;
   };
 
-  it('preview the quorums, and refuse a needless move, an unknown node or a wrong confirmation', async () => {
+  it('show the resulting quorums in advance, and refuse a needless move, an unknown node or a wrong confirmation', async () => {
     const preview = await previewOf(add(4));
     expect(preview).toMatchObject({ refusals: [], stopsWrites: false });
     expect(preview.quorums).toEqual([

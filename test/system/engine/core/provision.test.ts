@@ -21,7 +21,7 @@ import {
   withSmallRuntime,
 } from '../../../fixtures/engine/engine-under-test.ts';
 
-describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts', { timeout: 120_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('a cluster on three local SSH hosts', { timeout: 120_000 }, () => {
   const stateDir = makeStateDir();
   let resources: EngineResources;
   let under: EngineUnderTest;
@@ -72,7 +72,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     for (const client of clients) client.close();
   });
 
-  it('is unchanged by a second apply', async () => {
+  it('is unchanged when its definition is applied a second time', async () => {
     const operation = await applied();
     const onHosts = operation.steps.filter(
       (step) => step.hostId !== null && !['Connect', 'Check host'].includes(step.step),
@@ -81,7 +81,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     expect([...new Set(onHosts.map((step) => step.state))]).toEqual(['unchanged']);
   });
 
-  it('keeps running when the engine closes, and is found by the next engine', async () => {
+  it("keeps running when the console's backend exits, and is found by the next one", async () => {
     // Provisioning ends with what clients see; a node's own next sample may still be on its way.
     const isSeen = (one: FleetSnapshot) => one.clusters[0]?.nodes.every((node) => node.sample !== null) === true;
     const before = await snapshotWhere(under.client, isSeen);
@@ -96,7 +96,7 @@ describe.skipIf(process.platform !== 'linux')('a cluster on three embedded hosts
     expect(after.operations.length).toBeGreaterThanOrEqual(2);
   });
 
-  it('has a damaged node program repaired by an apply, which restarts only that node', async () => {
+  it('has a damaged node program repaired when its definition is applied again, which restarts only that node', async () => {
     const fleet = await under.client.fleet.get();
     const lab = await under.client.lab.status();
     const home = lab.hosts[0]?.home ?? '';

@@ -43,7 +43,7 @@ import { trusted } from '../../../fixtures/engine/two-consoles.ts';
 
 const runs = process.platform === 'linux' && hasReleased();
 
-describe.skipIf(!runs)('a recovery (skipped without Linux and the released commits)', { timeout: 240_000 }, () => {
+describe.skipIf(!runs)('disaster recovery (skipped without Linux and released commits)', { timeout: 240_000 }, () => {
   const [stateDir, labDir] = [makeStateDir(), makeStateDir()];
   const addresses = new LabAddresses(labDir);
   const sshPorts = new Map<string, number>();
@@ -160,7 +160,7 @@ describe.skipIf(!runs)('a recovery (skipped without Linux and the released commi
     expect(without.account?.entries[0]?.text).toContain(`revision ${revision},`);
   });
 
-  it('keeps every write, although the console is killed at the snapshot and start steps', async () => {
+  it('keeps every write, although the admin console is killed while it builds the snapshot and while it starts the node', async () => {
     const before = (await survivor.client.range({ key: Uint8Array.of(1), serializable: true })).header;
     await under.engine.close();
     for (const step of ['Build the snapshot', 'Start node'])
@@ -179,7 +179,7 @@ describe.skipIf(!runs)('a recovery (skipped without Linux and the released commi
     expect(cluster.unfinished.join()).toMatch(/node-2 on host-2 is a former member that has not been reached/);
   });
 
-  it('permanently stops returning former members that cannot reach a recovered node', async () => {
+  it('permanently stops lost members that come back afterwards and cannot reach a recovered node', async () => {
     const act = async (kind: 'nodeStop' | 'nodeStart') =>
       succeeded(
         under.client,
@@ -223,7 +223,7 @@ describe.skipIf(!runs)('a recovery (skipped without Linux and the released commi
     expect(await survivor.client.get('beside')).toBeNull();
   });
 
-  it('allows a former member to be replaced with a new node', async () => {
+  it('allows a lost member to be replaced with a new node', async () => {
     const { nodeId, hostId } = clients.nodes[1] as DemoNode;
     const node = { hostId, dataFolder: null, peerPort: null, clientPort: null };
     const change = { kind: 'replace', clusterId, nodeId, ...node } as const;
@@ -238,7 +238,7 @@ describe.skipIf(!runs)('a recovery (skipped without Linux and the released commi
     expect(await until('node-4 answers', () => clients.nodes[1]?.client.get('after'))).not.toBeNull();
   });
 
-  it('works from an expired node that cannot start, and a former member then exits by itself', async () => {
+  it('works from a node that cannot start because its certificate has expired, and a lost member that returns then exits by itself', async () => {
     const cluster = await clusterWhere(() => true);
     const [, lost] = cluster.nodes;
     const lease = await survivor.client.grantLease(3600);

@@ -40,7 +40,7 @@ function anotherVersion(resources: EngineResources, outDir: string, prologue: st
   return { ...resources, nodeBundlePath, nodeBundleVersion: version };
 }
 
-describe.skipIf(process.platform !== 'linux')('a rolling change under write load', { timeout: 600_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('a rolling restart or upgrade under load', { timeout: 600_000 }, () => {
   const stateDir = makeStateDir();
   const dist = join(stateDir, 'dist');
   let resources: EngineResources;

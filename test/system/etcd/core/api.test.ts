@@ -103,7 +103,7 @@ describe('the gRPC API without TLS', () => {
     expect(node.observed).toEqual({ write: 500, read: 1 });
   });
 
-  test('waits for the read barrier only for linearizable reads, and logs no read-only transaction', async () => {
+  test('confirms that it is up to date only for linearizable reads, and puts no read-only transaction in the Paxos log', async () => {
     const node = new SingleMachinePort();
     const client = connect(await serve(node));
     const reading = (serializable: boolean): pb.RequestOp => ({
@@ -251,7 +251,7 @@ describe('the gRPC API with mutual TLS', () => {
   });
 });
 
-test.for([false, true])('only serializable reads request immediate commit notices (%s)', async (serializable) => {
+test.for([false, true])('only serializable reads ask to learn of commits at once (%s)', async (serializable) => {
   const node = new SingleMachinePort();
   const method = { path: '/etcdserverpb.KV/Range', request: pb.RangeRequest, response: pb.RangeResponse };
   await call(connect(await serve(node)), method, pb.RangeRequest.create({ key: Buffer.from('a'), serializable }));

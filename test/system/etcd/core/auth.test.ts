@@ -57,7 +57,7 @@ const login = async (name: string) => ({ token: await client.login(name, `secret
 const bytesOf = (machine: KeyValueMachine) =>
   Buffer.concat(Array.from(machine.snapshot().chunks(), (chunk) => Buffer.from(chunk)));
 
-test("only its owner can open the node's unix socket, and needs no etcd user there", async () => {
+test("only the owner of a node's unix socket can open it, and needs no etcd user there", async () => {
   const path = join(mkdtempSync(join(tmpdir(), 'sy-')), 'api.sock');
   await server.listenLocally(path);
   const local = new EtcdClient({
@@ -81,7 +81,7 @@ test("only its owner can open the node's unix socket, and needs no etcd user the
   await local.put('b/1', 'by root');
 });
 
-test("only root may call the console's inspection methods, such as who changed a key", async () => {
+test("only the etcd user root may call Synod's own inspection methods, such as who changed a key", async () => {
   port.recordChanges = true;
   await client.must('kv/put', foreign);
   await enableAuth(client);
@@ -142,7 +142,7 @@ describe.each(['grpc', 'json'] as const)('with authentication, over %s', (way) =
     expect(port.machine.revision).toBe(2);
   });
 
-  test('a user can lock, campaign and renew within their own keys, and root can take a snapshot', async () => {
+  test('a user can lock, campaign and renew leases within their own keys, and root can take a snapshot', async () => {
     await enableAuth(client);
     const alice = { ...(await login('alice')), way };
     await client.must('lease/grant', { ID: '6', TTL: '600' }, alice);
@@ -203,7 +203,7 @@ test.each(['kv/range', 'watch'])('%s waits for a lagging node to catch up with i
   );
 });
 
-test('a token is valid for a day on every node, and longer on a node where it stays in use', async () => {
+test('an auth token is valid for a day on every node, and longer on a node where it stays in use', async () => {
   await enableAuth(client);
   let nowUnixMs = 0;
   const [here, there] = [new AuthTokens(port, () => nowUnixMs), new AuthTokens(port, () => nowUnixMs)];
@@ -231,7 +231,7 @@ test('users, tokens and alarms survive a restore from a snapshot', async () => {
   expect(adminStateDataOf(etcdAuthOf(content))?.auth).toEqual({ ...content?.auth, signers: [] });
 });
 
-test('a reserved or oversized user, or an invalid password hash, is refused with the cause', async () => {
+test('a reserved or oversized etcd user name, or an invalid password hash, is refused with the cause', async () => {
   const add = async (user: Json) => (await client.call('auth/user/add', { name: 'bob', ...user }))['message'];
   expect(await add({ name: CONSOLE_USER })).toContain('already exists');
   expect(await add({ name: 'n'.repeat(1025) })).toContain('longer than 1024 bytes');
@@ -245,7 +245,7 @@ test('a reserved or oversized user, or an invalid password hash, is refused with
   await login('bob');
 });
 
-test('the displayed value of a log slot omits password hashes', () => {
+test('inspecting a Paxos log slot shows its entry without password hashes', () => {
   const envelope = { request: { origin: 1, boot: 1, sequence: 1 }, acknowledgedBelow: 1, user: 'root' };
   const value = encodeCommand(envelope, {
     kind: 'admin',
@@ -255,7 +255,7 @@ test('the displayed value of a log slot omits password hashes', () => {
   expect(JSON.stringify(toDisplayValue(value))).not.toContain('$2b');
 });
 
-test('the gateway returns 401 and 403, echoes no password, and accepts batches under /v3beta', async () => {
+test('the JSON gateway returns 401 and 403, echoes no password, and accepts batches under /v3beta', async () => {
   await enableAuth(client);
   const { token } = await login('alice');
   const post = (path: string, body: string, authorization = `Bearer ${token}`) =>
@@ -269,7 +269,7 @@ test('the gateway returns 401 and 403, echoes no password, and accepts batches u
   expect(renewals.match(/(?<="ID":")\d+/g)).toEqual(['1', '9007199254740993']);
 });
 
-test('a gateway watch stream ends when its last watcher is cancelled', async () => {
+test('a JSON gateway watch stream ends when its last watcher is cancelled', async () => {
   const creation = (range: Json) => JSON.stringify({ create_request: range });
   const watch = (body: string) => fetch(`${endpoint}/v3/watch`, { method: 'POST', body });
   const linesOf = async (response: Response) => (await response.text()).trim().split('\n');
@@ -316,7 +316,7 @@ test('a lease renewal without a valid token is refused, with status 200 only for
   ]);
 });
 
-test('Hash covers keys and roles and needs root; Status names an activated alarm; Downgrade is answered', async () => {
+test("etcd's Hash call covers keys and roles and needs root, Status names an activated alarm, and Downgrade is rejected with an error", async () => {
   const channel = new GrpcChannel({ endpoint, tls: null }, { callMs: 30_000, connectMs: 30_000 });
   onTestFinished(() => channel.close());
   const hash = async () =>

@@ -107,7 +107,7 @@ test.each([false, true])('client connections have TCP keep-alive enabled (TLS: %
   });
 });
 
-test('too many silent connections make the node close some of them, but no active one', async () => {
+test('too many client connections that send nothing make the node close some of them, but no active one', async () => {
   const port = await serve({ newcomers: 3, newcomerMs: 60_000 });
   const speaking = open(port);
   expect(await statusOf(begin(speaking, RANGE, range()))).toBe('0');
@@ -117,7 +117,7 @@ test('too many silent connections make the node close some of them, but no activ
   expect(await get(port)).toBe('0');
 });
 
-test('at the connection limit, silent connections are closed to admit active clients', async () => {
+test('at the connection limit, connections that send nothing are closed to admit active clients', async () => {
   const port = await serve({ ...clientServerLimitsOf({ maxConnections: 64 }), newcomerMs: 60_000 });
   const speaking = open(port);
   expect(await statusOf(begin(speaking, RANGE, range()))).toBe('0');
@@ -134,7 +134,7 @@ test('at the connection limit, silent connections are closed to admit active cli
   for (const client of clients) expect(await statusOf(begin(client, RANGE, range()))).toBe('0');
 });
 
-test('unread responses are limited per connection and per node, and freed on disconnect', async () => {
+test('the memory for responses that clients have not read is limited per connection and per node, and freed on disconnect', async () => {
   const port = await serve({ keptBytes: 2_000_000, keptBytesOfOne: 1_000_000 });
   const stalled = [0, 1, 2].map(() => open(port, { initialWindowSize: 0 }));
   const answers = stalled.map((session) => {
@@ -153,7 +153,7 @@ test('unread responses are limited per connection and per node, and freed on dis
   await until('room again', async () => (await get(port)) === '0');
 });
 
-test('a response that would exceed the memory budget is never encoded', async () => {
+test("a response that would exceed the node's memory budget for clients is never encoded", async () => {
   const port = await serve({ keptBytes: 1_000_000 });
   const made = vi.spyOn(RangeResponse, 'encode');
   closing.push(() => made.mockRestore());
@@ -200,7 +200,7 @@ test.each([
   },
 );
 
-test('unfinished request bodies count against the memory budget until they are aborted', async () => {
+test("unfinished request bodies count against the node's memory budget for clients until they are aborted", async () => {
   const port = await serve({ keptBytes: 1_000_000, keptBytesOfOne: 800_000 });
   const session = open(port);
   const streams = Array.from({ length: 6 }, () => begin(session, PUT, half(), false));
@@ -210,7 +210,7 @@ test('unfinished request bodies count against the memory budget until they are a
   await until('room again', async () => (await statusOf(begin(session, RANGE, range()))) === '0');
 });
 
-test('partial messages on watch streams count against the memory budget until they are aborted', async () => {
+test("partial messages on watch streams count against the node's memory budget for clients until they are aborted", async () => {
   const port = await serve({ keptBytes: 700_000, keptBytesOfOne: 700_000 });
   const session = open(port);
   const streams = Array.from({ length: 4 }, () => begin(session, '/etcdserverpb.Watch/Watch', half(), false));
@@ -243,7 +243,7 @@ test('clients that open the maximum of watchers leave memory for the calls of ot
   await until('all answers', () => renewals.received.length === 100);
 });
 
-test('a stalled stream is reset, and its memory is freed', async () => {
+test('a response stream that its client has stopped reading is reset, and its memory is freed', async () => {
   const port = await serve({ keptBytes: 500_000, stalledMs: 300 });
   const session = open(port, { initialWindowSize: 0 });
   const unread = begin(session, RANGE, range());

@@ -59,7 +59,7 @@ const clients: Record<string, (origin: string, localAddress: string) => Call> = 
   },
 };
 
-describe.each(Object.entries(clients))('client faults over %s', { timeout: 60_000 }, (_, connect) => {
+describe.each(Object.entries(clients))('injected client faults over %s', { timeout: 60_000 }, (_, connect) => {
   async function serve() {
     const server = createClientServer(new SingleMachinePort(), keys.node, {
       ...defaultClientServerLimits,
@@ -108,7 +108,7 @@ describe.each(Object.entries(clients))('client faults over %s', { timeout: 60_00
     },
   );
 
-  it('a second cut also blocks a connection that was opened during an expired first cut', async () => {
+  it('a second cut of client traffic also blocks a connection that was opened during a first cut that has expired', async () => {
     const { faults, inject, from } = await serve();
     inject({ kind: 'cutClients' }, 200);
     const hit = from(HIT);
@@ -122,7 +122,7 @@ describe.each(Object.entries(clients))('client faults over %s', { timeout: 60_00
     expect(await put).toContain('revision');
   });
 
-  it('a slow-clients fault delays responses, which still arrive complete', async () => {
+  it('an injected client latency delays responses, which still arrive complete', async () => {
     const { inject, from } = await serve();
     const value = base64(Array.from({ length: 100_000 }, (_, at) => at).join());
     const hit = from(HIT);
@@ -134,7 +134,7 @@ describe.each(Object.entries(clients))('client faults over %s', { timeout: 60_00
     expect((await hit('range', { key })).includes(value)).toBe(true);
   });
 
-  it('a reset closes old and new connections before their writes are applied', async () => {
+  it('an injected connection reset closes old and new connections before their writes are applied', async () => {
     const { faults, inject, from } = await serve();
     const old = from(HIT);
     await old('range', { key });

@@ -48,7 +48,7 @@ async function serve() {
   return { node, port, endpoint, client, meter: node.meter };
 }
 
-describe.each(['grpc', 'json'] as const)('client statistics over %s', (way) => {
+describe.each(['grpc', 'json'] as const)("a node's client statistics over %s", (way) => {
   test('count each call under the outcome that its client saw, and only acknowledged writes as writes', async () => {
     const { node, client, meter } = await serve();
     const put = (key: string, more = {}) => client.call('kv/put', { key: base64(key), ...more }, { way });
@@ -111,7 +111,7 @@ describe.each(['grpc', 'json'] as const)('client statistics over %s', (way) => {
     await events.return();
   });
 
-  test("count a running watch's bytes under its prefix, and its cancellation as no failure", async () => {
+  test("count a running watch's bytes under its key prefix, and do not count its cancellation as a failure", async () => {
     const { client, meter } = await serve();
     const events = client.answers('watch', { create_request: { key: base64('w/1') } }, { way });
     await events.next();
@@ -158,7 +158,7 @@ test.for([
   expect([meter.totals().calls, node.observed.write]).toEqual([{ timedOut: 1 }, 0]);
 });
 
-test('a probe is not counted as a client call, but a write with the probe header is', async () => {
+test("Synod's own health probe is not counted as a client call, but a write that carries the probe's header is", async () => {
   const { node, endpoint, meter } = await serve();
   const session = http2.connect(endpoint, texts(api));
   onTestFinished(() => session.destroy());
@@ -197,7 +197,7 @@ test('refused TLS handshakes are counted by reason and address, but a bare port 
   expect(failed.mock.calls.flatMap(([{ who }]) => who.client.certificate ?? [])).toEqual(['old', 'stranger']);
 });
 
-test('a connection refused as too slow or over the limit is counted once', async () => {
+test('a client connection refused for being too slow or over the connection limit is counted once in the statistics', async () => {
   const node = new SingleMachinePort();
   const { meter } = node;
   const server = createClientServer(node, texts(leaf), {

@@ -39,7 +39,7 @@ async function ask(port: number, path: string, body?: object | string): Promise<
   return { status: response.status, body: answered.startsWith('{') ? JSON.parse(answered) : answered };
 }
 
-test('the gateway accepts field names in snake case and camel case, for puts, ranges and txns', async () => {
+test('the JSON gateway accepts field names in snake case and camel case, for puts, ranges and txns', async () => {
   const port = await serve();
   const put = await ask(port, '/v3/kv/put', { key: base64('a'), value: base64('1') });
   expect(put).toMatchObject({
@@ -70,7 +70,7 @@ test('the gateway accepts field names in snake case and camel case, for puts, ra
   expect(txn.body).toMatchObject({ succeeded: true, responses: [{ response_put: { header: { revision: '4' } } }] });
 });
 
-test('over HTTP/2, the gateway drains an oversized request with 413, and answers 404 for a wrong path', async () => {
+test('over HTTP/2, the JSON gateway reads an oversized request to its end and answers 413, and answers 404 for a wrong path', async () => {
   const session = http2.connect(`http://127.0.0.1:${await serve()}`);
   closing.push(() => session.destroy());
   const post = async (path: string, body: string) => {
@@ -83,7 +83,7 @@ test('over HTTP/2, the gateway drains an oversized request with 413, and answers
   expect(await post('/v3/kv/putt', '{}')).toEqual({ status: 404, text: '404 page not found\n' });
 });
 
-test("the gateway returns etcd's status codes and messages for invalid requests", async () => {
+test("the JSON gateway returns etcd's status codes and messages for invalid requests", async () => {
   const port = await serve();
   expect(await ask(port, '/v3/kv/put', {})).toEqual({
     status: 400,
@@ -110,7 +110,7 @@ test("the gateway returns etcd's status codes and messages for invalid requests"
   });
 });
 
-test('the gateway answers a lease renewal with 503 if there is no leader', async () => {
+test('the JSON gateway answers a lease renewal with 503 if there is no leader', async () => {
   const node = new SingleMachinePort();
   node.failure = new NodeUnavailableError('noLeader', false);
   expect(await ask(await serve(node), '/v3/lease/keepalive', { ID: 5 })).toMatchObject({
@@ -119,7 +119,7 @@ test('the gateway answers a lease renewal with 503 if there is no leader', async
   });
 });
 
-test('the gateway renews a lease, and streams one JSON line for each watch response', async () => {
+test('the JSON gateway renews a lease, and streams one JSON line for each watch response', async () => {
   const port = await serve();
   const { body: lease } = await ask(port, '/v3/lease/grant', { TTL: 30 });
   const { ID } = lease as { ID: string };
@@ -194,7 +194,7 @@ test.for(['HTTP/1.1', 'HTTP/2'] as const)(
   },
 );
 
-test('the gateway closes an HTTP/1.1 request whose body never arrives', async () => {
+test('the JSON gateway closes an HTTP/1.1 request whose body never arrives', async () => {
   const port = await serve(new SingleMachinePort(), { ...impatient, newcomerMs: 600_000 });
   const socket = net.connect(port, '127.0.0.1').on('error', () => {});
   closing.push(() => socket.destroy());
@@ -203,7 +203,7 @@ test('the gateway closes an HTTP/1.1 request whose body never arrives', async ()
   expect((await ask(port, '/health')).status).toBe(200);
 });
 
-test('the gateway treats paths such as /__proto__ and /constructor as unknown', async () => {
+test('the JSON gateway treats paths such as /__proto__ and /constructor as unknown', async () => {
   const port = await serve();
   const session = http2.connect(`http://127.0.0.1:${port}`);
   closing.push(() => session.destroy());
@@ -280,7 +280,7 @@ test("/readyz and /livez run etcd's checks, each also under its own path", async
     expect((await ask(port, path)).status, path).toBe(200);
 });
 
-test('the gateway accepts transactions nested up to 128 levels, and refuses deeper ones', async () => {
+test('the JSON gateway accepts transactions nested up to 128 levels, and refuses deeper ones', async () => {
   const node = new SingleMachinePort();
   const port = await serve(node, { ...defaultClientServerLimits, maxTxnOps: 1000 });
   const nested = (depth: number, op: object) =>

@@ -182,7 +182,7 @@ async function workAt(size: number, trial: Trial): Promise<number> {
 const leastWorkAt = async (size: number, trial: Trial) =>
   Math.min(await workAt(size, trial), await workAt(size, trial));
 
-test.for(Object.entries(trials))('the work scales almost linearly for %s', async ([, [size, trial]]) => {
+test.for(Object.entries(trials))("a node's CPU work scales almost linearly for %s", async ([, [size, trial]]) => {
   const usual = await leastWorkAt(size, trial);
   expect(usual).toBeGreaterThan(size);
   expect((await leastWorkAt(10 * size, trial)) / usual).toBeLessThanOrEqual(15);

@@ -47,7 +47,7 @@ function expected(order: (a: Pair, b: Pair) => number = () => 0, limit = KEYS): 
 }
 type Pair = pb.RangeResponse['kvs'][number];
 
-describe.each(['grpc', 'json'] as const)('a response above the memory budget, over %s', (way) => {
+describe.each(['grpc', 'json'] as const)("a response larger than the node's memory budget, over %s", (way) => {
   test('is complete for a range, also with sorting and a limit', async () => {
     const header = expect.objectContaining({ revision: String(KEYS + 1) });
     expect(await client.must('kv/range', all, { way })).toEqual({ ...expected(), header });
@@ -96,7 +96,7 @@ async function overwriteAndCompact(): Promise<void> {
   port.machine.sweep(Infinity);
 }
 
-test('a streamed response shows one revision, despite writes and compactions while it is read', async () => {
+test('a large range response that is streamed in pieces shows one revision, despite writes and compactions while it is read', async () => {
   const before = expected();
   const { session, stream } = await unread();
   await overwriteAndCompact();
@@ -105,7 +105,7 @@ test('a streamed response shows one revision, despite writes and compactions whi
   expect(pb.RangeResponse.toJSON({ ...pb.RangeResponse.decode(body.subarray(5)), header: undefined })).toEqual(before);
 });
 
-test('a streamed response that blocks a compaction for minutes is aborted', async () => {
+test('a large streamed range response that blocks a compaction for minutes is aborted', async () => {
   const { session, stream } = await unread();
   await overwriteAndCompact();
   let nowMs = performance.now();
@@ -116,7 +116,7 @@ test('a streamed response that blocks a compaction for minutes is aborted', asyn
   expect(trailers).toMatchObject({ 'grpc-status': '11' });
 });
 
-test('a client that disconnects during a streamed response releases the compacted versions', async () => {
+test('a client that disconnects during a streamed range response lets the node free the compacted versions kept for it', async () => {
   const { session } = await unread();
   await overwriteAndCompact();
   expect(port.machine.held.versions).toBe(2 * KEYS);

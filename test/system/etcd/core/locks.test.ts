@@ -39,7 +39,7 @@ async function ask<T>(port: number, path: string, body: object, signal?: AbortSi
   return (await response.json()) as T;
 }
 
-it("an abandoned wait for a lock and the revocation of another client's lease count as conflicts", async () => {
+it("the client statistics count an abandoned wait for a lock, and the revocation of another client's lease, as conflicts", async () => {
   const { port, node } = await serve();
   const conflicts = () => node.meter.traffic(0).conflicts;
   const grantor = encodeAuthor({ address: '10.0.0.7', certificate: 'batch', user: null });
@@ -97,13 +97,13 @@ it('a lock is not granted to a waiter whose lease has already been revoked on ot
   expect(await waiter).toMatchObject({ message: 'mutex: session is expired' });
 });
 
-it('a campaign whose value exceeds the request size limit is refused', async () => {
+it('an election campaign whose value exceeds the request size limit is refused', async () => {
   const queue = new LockQueue(new SingleMachinePort(), nobody, { maxRequestBytes: 1000 });
   const campaign = { name: Buffer.from('leader'), lease: 0n, value: Buffer.alloc(1001) };
   await expect(queue.enter(campaign, new AbortController().signal)).rejects.toThrow('request is too large');
 });
 
-it('a cancelled lock call with its own lease leaves no key in the queue', async () => {
+it("a cancelled Lock call with its own lease leaves no key in the lock's queue of waiters", async () => {
   const node = new SingleMachinePort();
   const queue = new LockQueue(node, nobody);
   const name = Buffer.from('jobs');

@@ -90,7 +90,7 @@ test('a watcher that stops reading stays open, and later gets every event in ord
   expect(revisions).toEqual(Array.from({ length: 100 }, (_, at) => at + 2));
 });
 
-test('watchers that do not read are closed when other calls need their memory', async () => {
+test('watchers whose clients do not read their events are closed when other calls need that memory', async () => {
   const { node, put, watch, watchers } = await connected({ stalledMs: 200, keptBytes: 1_000_000 });
   for (let at = 0; at < 30; at++) watch().stream.pause();
   await watchers(30);
@@ -116,14 +116,14 @@ test('one connection carries 5,000 watch streams and other calls, and survives t
   await until('both events', () => kept.revisions.length === 2, WAIT_MS);
 });
 
-test('a watch stream beyond the memory budget is refused at once, and other calls still work', async () => {
+test("a watch stream beyond the node's memory budget for clients is refused at once, and other calls still work", async () => {
   const { put, watch } = await connected({ keptBytesOfOne: 2_000_000 });
   const many = Array.from({ length: 500 }, watch);
   expect(await many.at(-1)?.status).toBe(14);
   await until('a put', async () => (await put().status) === 0, WAIT_MS);
 });
 
-test('cancelled calls count against the memory budget until their work ends', async () => {
+test("cancelled calls count against the node's memory budget for clients until the node has finished working on them", async () => {
   const { node, put } = await connected({ keptBytesOfOne: 100_000 });
   const propose = node.propose.bind(node);
   const held: (() => void)[] = [];

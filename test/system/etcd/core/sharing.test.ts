@@ -12,8 +12,8 @@ const key = base64('a/1');
 const watch = { create_request: { key } };
 const block = { client: 'leaky', rate: 0, ttlMs: 600_000, version: 1 };
 
-describe.each(['grpc', 'json'] as const)('with two clients over %s', (way) => {
-  test('blocking one refuses its calls and ends its watches, but spares its leases and the other', async () => {
+describe.each(['grpc', 'json'] as const)('with two clients of one node over %s', (way) => {
+  test("an operator's block on one refuses its calls and ends its watches, but spares its leases and the other client", async () => {
     const { node, sharing, leaky, tidy, heldBy } = await serve();
     const { ID } = await leaky.must('lease/grant', { TTL: '2' }, { way });
     const events = leaky.answers('watch', watch, { way });
@@ -73,7 +73,7 @@ describe.each(['grpc', 'json'] as const)('with two clients over %s', (way) => {
     await Promise.all(flood);
   });
 
-  test('a limit applies to every call of the Lock and Election services that releases nothing', async () => {
+  test("an operator's block on a client applies to every call of the Lock and Election services that releases nothing", async () => {
     const { sharing, leaky } = await serve();
     sharing.limits.set(block);
     const elections = ['campaign', 'proclaim', 'leader', 'observe', 'resign'].map((call) => `election/${call}`);
@@ -82,7 +82,7 @@ describe.each(['grpc', 'json'] as const)('with two clients over %s', (way) => {
   });
 });
 
-test('a limit on a user spares another user of the same connection', async () => {
+test('a rate limit on one etcd user spares another user of the same connection', async () => {
   const { sharing, tidy } = await serve();
   await enableAuth(tidy);
   const root = await tidy.login('root', 'secret of root');
@@ -102,7 +102,7 @@ test('a client that leaks watches is reported, and other clients can still watch
 });
 
 test.for(['lease/grant', 'lock/lock', 'election/campaign'])(
-  'leases that a client leaks through %s cannot fill the quota',
+  'leases that a client leaks through %s cannot fill the storage quota',
   async (path) => {
     const { node, leaky, tidy, heldBy } = await serve();
     // The first key allocates 256 KiB.
@@ -115,7 +115,7 @@ test.for(['lease/grant', 'lock/lock', 'election/campaign'])(
   },
 );
 
-test('a client that leaks connections leaves room for others, and a block closes most of them', async () => {
+test('a client that leaks connections leaves room for others, and blocking that client closes most of its connections', async () => {
   const { sharing, as, heldBy, node } = await serve({ connections: 48 });
   while (!node.meter.totals().refusedHandshakes.overLimit)
     await (await as('leaky')).call('kv/range', { key }).catch(() => null);
@@ -125,7 +125,7 @@ test('a client that leaks connections leaves room for others, and a block closes
   await until('fewer connections', () => heldBy('leaky')?.connections === 8);
 });
 
-test('a client limit set on one node reaches its peers, and survives a restart without a quorum', async () => {
+test("a client's rate limit set on one node reaches its peers, and survives a restart without a quorum", async () => {
   const cluster = await createTestCluster(2);
   onTestFinished(() => cluster.close());
   await cluster.begin();

@@ -149,7 +149,7 @@ test.skipIf(!hasEtcd)(
   30_000,
 );
 
-test('a progress response is sent only after all earlier events of the stream', async () => {
+test('a watch progress response is sent only after all earlier events of the stream', async () => {
   const node = new SingleMachinePort();
   const { endpoint } = await serve(node);
   for (let at = 0; at < 2000; at++) await node.propose(put(`key ${at}`));
@@ -162,7 +162,7 @@ test('a progress response is sent only after all earlier events of the stream', 
   expect(before.reduce((sum, { events }) => sum + events.length, 0)).toBe(2000);
 });
 
-test('a pending progress response is sent once the watcher that delayed it is cancelled', async () => {
+test('a pending watch progress response is sent once the watcher that delayed it is cancelled', async () => {
   const node = new SingleMachinePort();
   const { endpoint } = await serve(node);
   await node.propose(put('a'));
@@ -175,7 +175,7 @@ test('a pending progress response is sent once the watcher that delayed it is ca
   expect(stream.received.map(({ watchId }) => watchId)).toEqual([0n, 1n, 1n, -1n]);
 });
 
-test('a progress response follows its events even if another watcher is cancelled meanwhile', async () => {
+test('a watch progress response follows its events even if another watcher is cancelled meanwhile', async () => {
   const node = new SingleMachinePort();
   const { endpoint } = await serve(node);
   const everything = { key: Buffer.from('a'), rangeEnd: Buffer.from('b') };
@@ -197,7 +197,7 @@ test('a progress response follows its events even if another watcher is cancelle
   ]);
 });
 
-test('a watcher that pauses stays within its memory budget, and later gets every event', async () => {
+test('a watcher whose client pauses reading stays within its memory budget, and later gets every event', async () => {
   const node = new SingleMachinePort();
   const { endpoint } = await serve(node, { keptBytesOfOne: 2_000_000 });
   const stream = listen(endpoint);
@@ -318,7 +318,7 @@ test('an idle watcher with progress_notify gets the current revision', async () 
   expect(bare(progress)).toMatchObject({ watchId: 1n, revision: 2n });
 });
 
-test('an idle watch stream ends only if it requires a missing leader, or when the node stops', async () => {
+test('an idle watch stream ends only if it has require-leader set and there is no leader, or when the node stops', async () => {
   const node = new SingleMachinePort();
   const { endpoint, server } = await serve(node, { stalledMs: 200 });
   const streams: Conversation<pb.WatchRequest, pb.WatchResponse>[] = [{}, { hasleader: 'true' }].map((headers) =>

@@ -41,7 +41,7 @@ describe.skipIf(process.platform !== 'linux')('the scripts that read backups on 
       expect(run(script.shell(at))).toMatchObject({ status: 1, stderr });
   });
 
-  it('list archived segments, and read several up to the first that is not a regular file', () => {
+  it('list archived log segments, and read several up to the first that is not a regular file', () => {
     const at = { path: folder, asNode: false };
     const list = () => run(listSegmentFiles.shell({ ...at, clusterId: 'c-1' }));
     expect(list()).toMatchObject({ status: 0, stdout: '' });

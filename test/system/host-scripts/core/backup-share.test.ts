@@ -83,7 +83,7 @@ describe.skipIf(process.getuid?.() !== 0)('a backup share on which each host can
     expect(await restore()).toMatchObject({ description: { revision: 7, replayed: { doubts: [] } } });
   });
 
-  it('is restored if only one host can open the directory of the segments', async () => {
+  it('is restored if only one host can open the directory of the archived log segments', async () => {
     const { segments, list, restore } = share({ hosts: [A, B, C], senders: [B, B] });
     chownSync(segments, B, B);
     chmodSync(segments, 0o2700);
@@ -91,7 +91,7 @@ describe.skipIf(process.getuid?.() !== 0)('a backup share on which each host can
     expect(await restore()).toMatchObject({ description: { revision: 3 } });
   });
 
-  it('refuses to restore an earlier revision as the latest if no host can read the last segment', async () => {
+  it('refuses to restore an earlier revision as the latest if no host can read the last log segment', async () => {
     const { list, restore } = share({ hosts: [A, B], senders: [B, C] });
     expect(await list()).toMatchObject({
       gaps: [{ from: { revision: 2 } }],

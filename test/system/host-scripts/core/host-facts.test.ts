@@ -9,7 +9,7 @@ import { hostFactsScript, parseHostFacts } from '../../../../electron/engine/hos
 
 const at = { host: 'alpha', nowUnixMs: 5 };
 
-describe('the host facts script', () => {
+describe('the script that collects facts about a host', () => {
   it.skipIf(process.platform !== 'linux')("reports this machine's OS, CPUs, memory, ports and time", async () => {
     const server = createServer().listen(0, '127.0.0.21');
     await once(server, 'listening');

@@ -12,7 +12,7 @@ import { parseHostProbe, hostProbeScript } from '../../../../electron/engine/cha
 const shell = (script: string, env: NodeJS.ProcessEnv = process.env) =>
   execFileSync('sh', ['-s'], { input: script, encoding: 'utf8', env });
 
-describe.skipIf(process.platform !== 'linux')('the host probe script', () => {
+describe.skipIf(process.platform !== 'linux')("the script that checks a host's readiness", () => {
   it("reports this machine's file system, memory and rights", () => {
     const probe = parseHostProbe(shell(hostProbeScript('/var/lib/not/there/yet')), 'alpha');
     expect(probe.data).toMatchObject({ at: '/var/lib', fileSystem: { mountPoint: expect.stringMatching(/^\//) } });
@@ -33,7 +33,7 @@ describe.skipIf(process.platform !== 'linux')('the host probe script', () => {
     });
   });
 
-  it("reports each drive's SMART verdict, and none for a virtual disk", () => {
+  it("reports each drive's SMART health status, and none for a virtual disk", () => {
     const output = (smart: string) => `rights=none\ndataAt=/\nsmart=${smart}\n`;
     const drive = (name: string) =>
       JSON.stringify({ smartctl: {}, device: { name, type: 'sat', protocol: 'ATA' }, smart_status: { passed: false } });
@@ -67,7 +67,7 @@ describe.skipIf(process.platform !== 'linux')('the disk sync measurement', () =>
     rmdirSync(folder);
   });
 
-  it('skips the first writes in its percentiles, and gives no result for too few samples', () => {
+  it('leaves the first writes out of its percentiles, and gives no result for too few samples', () => {
     const lines = (count: number) =>
       Array.from(
         { length: count },

@@ -38,7 +38,7 @@ import {
   countStepsDone,
 } from '../../../../electron/engine/changes/install/host/step-script.ts';
 
-describe.skipIf(process.platform !== 'linux')('the installation scripts', () => {
+describe.skipIf(process.platform !== 'linux')('the scripts that install a node on a host', () => {
   let home: string;
   let place: HostPaths;
   beforeEach(() => {
@@ -197,7 +197,7 @@ describe.skipIf(process.platform !== 'linux')('the installation scripts', () => 
     ]);
   });
 
-  it('keep the runtime while another cluster is being installed', () => {
+  it('keep the shared Node.js runtime on uninstall while another cluster is being installed', () => {
     apply(wanted());
     put('.synod/runtime/node-24/node');
     put('.synod/locks/c-bbbbbbbb.json', '{}');

@@ -65,7 +65,7 @@ const languages = [
   ['perl', only.bind(null, 'perl', 'uname')],
 ] as const;
 
-describe.skipIf(process.platform !== 'linux')('the link probe between hosts', () => {
+describe.skipIf(process.platform !== 'linux')('the connectivity test between hosts', () => {
   for (const [language, path] of languages) {
     it(`distinguishes an open port, a closed one and another program, in ${language}`, async () => {
       const env = path();

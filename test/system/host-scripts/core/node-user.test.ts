@@ -63,7 +63,7 @@ async function expectOutsideKept(host: SystemHost, step: Step, outcome: RegExp):
   expect(ended).toMatch(outcome);
 }
 
-describe.skipIf(!canMakeHost)('root follows no node-owned link (needs root: unshare)', () => {
+describe.skipIf(!canMakeHost)("root's scripts follow no link of the node's user (needs root: unshare)", () => {
   describe.each(['root', 'synod'])('to a target owned by %s', (owner) => {
     it.each<[Step, string, RegExp]>([
       ['fence', linkAt(`$data/${FORMER_SUPERBLOCK_FILE}`), DONE],
@@ -121,7 +121,7 @@ it.skipIf(!canMakeHost)(
   },
 );
 
-describe.skipIf(!canMakeHost)('steps run as the node’s user (needs root: unshare)', () => {
+describe.skipIf(!canMakeHost)('data scripts run as the node’s user (needs root: unshare)', () => {
   const moved = `disk/synod/${nodeId}`;
   const rootSeed = (name: string, mode: number) => `install -m ${mode} seed $state/${name}`;
   const showSeed = 'cd $state; stat -c "%n %U %a" seed*';
@@ -161,7 +161,7 @@ describe.skipIf(!canMakeHost)('steps run as the node’s user (needs root: unsha
     expect(await host.shell(show)).toBe(shown);
   });
 
-  it('fail to fence data that the user cannot reach, but can remove it', async () => {
+  it('fail to mark data as superseded if that user cannot reach it, but can remove it', async () => {
     const host = await systemHost();
     await host.shell('chmod 700 lib');
     await expect(stepsOn(host).fence()).rejects.toThrow(DENIED);
@@ -173,7 +173,7 @@ describe.skipIf(!canMakeHost)('steps run as the node’s user (needs root: unsha
     ['the host has lost the user', 'echo root:x:0:0::/:/bin/sh > passwd'],
     ['the disk is reached through a link', 'mv lib mounted; ln -s mounted lib; chown root $data'],
     ['the folders have lost their permissions', 'chmod 0 $data/log $data $state'],
-  ])('fence and remove data although %s', async (_, prepare) => {
+  ])('mark data as superseded and remove it although %s', async (_, prepare) => {
     const host = await systemHost();
     await host.shell(prepare);
     await stepsOn(host).fence();

@@ -34,7 +34,7 @@ const seed = Number(process.env['SYNOD_KILL_SEED'] ?? 20_261_125);
 const CAPTURE = `find /etc /opt /srv /usr /var/lib /root /home -xdev ! -path '/etc/*-' ! -path '/etc/.pwd.lock' ! -path '/var/lib/systemd/*' \\
   -printf '%p %y %m %u:%g\\n' | sort; cat /etc/passwd /etc/group; systemctl list-unit-files --no-legend --plain | grep -v transient; nft list ruleset`;
 
-describe.skipIf(obstacle !== null)(`a system-mode installation (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
+describe.skipIf(obstacle !== null)(`a system-wide installation (skipped: ${obstacle})`, { timeout: 400_000 }, () => {
   const stateDir = makeStateDir();
   const users = ['ops', 'deploy', 'root'];
   let lab: Lab;
@@ -89,7 +89,7 @@ describe.skipIf(obstacle !== null)(`a system-mode installation (skipped: ${obsta
     rmSync(stateDir, { recursive: true, force: true });
   });
 
-  it('is refused for a user who cannot become root, and suggests the home mode', async () => {
+  it('is refused for a user who cannot become root, and suggests installing in the home directory', async () => {
     const plain = await addHost('plain', 1, 'plain');
     const refusals = async () =>
       (await previewChange(under.client, { kind: 'clusterCreate', ...request(), hostIds: [plain], dataFolders: {} }))
@@ -145,7 +145,7 @@ describe.skipIf(obstacle !== null)(`a system-mode installation (skipped: ${obsta
     expect(JSON.stringify(entry)).not.toContain(PASSWORD);
   });
 
-  it('can be found and adopted by another console through sudo', async () => {
+  it('can be found through sudo by another admin console, which then manages it too', async () => {
     const elsewhere = makeStateDir();
     const other = await startEngine(elsewhere, resources);
     const first = under;
@@ -169,7 +169,7 @@ describe.skipIf(obstacle !== null)(`a system-mode installation (skipped: ${obsta
     }
   });
 
-  it('refuses a stale plan with the difference, repairs manual edits, and restarts only that node', async () => {
+  it('refuses an out-of-date installation plan and shows the difference, repairs manual edits, and restarts only the edited node', async () => {
     const { client } = under;
     const clusterId = (await client.fleet.get()).clusters[0]?.clusterId ?? '';
     const pids = () => Promise.all(lab.hosts.map((host) => host.root("systemctl show -p MainPID 'synod-*'")));
@@ -192,7 +192,7 @@ describe.skipIf(obstacle !== null)(`a system-mode installation (skipped: ${obsta
     expect(now.map((pid, at) => pid === was[at])).toEqual([false, true, true]);
   });
 
-  it('has a SMART timer for each node, which an apply repairs without a restart', async () => {
+  it("has a systemd timer for each node's SMART disk check, which is repaired without a node restart", async () => {
     const { client } = under;
     const [host, hostId = ''] = [lab.host(1), hostIds[0]];
     const health = () => client.health.get({ hostId });
@@ -218,7 +218,7 @@ describe.skipIf(obstacle !== null)(`a system-mode installation (skipped: ${obsta
     expect(await host.root("systemctl is-active 'synod_drives-*.timer'")).toBe('active\n');
   });
 
-  it('has a host check that reports a node directory copied from another host', async () => {
+  it('has a host readiness check that reports a node directory copied from another host', async () => {
     const nodeId = (await lab.host(3).root('ls /etc/synod/nodes')).trim();
     await lab.host(1).root(`mkdir /etc/synod/nodes/${nodeId}`);
     const { items } = await under.client.hosts.check({ hostId: hostIds[0] ?? '' });
@@ -228,7 +228,7 @@ describe.skipIf(obstacle !== null)(`a system-mode installation (skipped: ${obsta
     );
   });
 
-  it('is removed without a trace and installed again, although the engine is killed at random', async () => {
+  it('is removed without a trace and installed again, although the installing process is killed at random moments', async () => {
     const random = new Random(seed);
     // The password lives in the engine that is killed.
     await lab.host(2).root("sed -i 's/^deploy .*/deploy ALL=(ALL) NOPASSWD: ALL/' /etc/sudoers.d/*");

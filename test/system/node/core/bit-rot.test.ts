@@ -111,7 +111,7 @@ test('damaged log entries on two nodes are all repaired from peers, even a slot 
   for (const node of [second, third]) expect(await cluster.missingWrites(node, acknowledged)).toEqual([]);
 });
 
-test("a node fetches a peer's snapshot if the snapshot that covered a damaged entry is gone", async () => {
+test("a node fetches a peer's snapshot if the snapshot that covered a damaged log entry is gone", async () => {
   const [peer, node] = [cluster.node(1), cluster.node(2)];
   await write(2 * RULE.slotInterval);
   await until('two snapshots', async () => (await node.sample()).snapshotSlot >= 2 * RULE.slotInterval);
@@ -130,7 +130,7 @@ test("a node fetches a peer's snapshot if the snapshot that covered a damaged en
   expect(await cluster.missingWrites(node, new Map([...acknowledged].slice(0, 600)))).toEqual([]);
 });
 
-test('a node refuses to start if log damage may hide a Paxos promise, and inspect says why', async () => {
+test('a node refuses to start if log damage may hide a Paxos promise, and the inspect command says why', async () => {
   const node = cluster.node(3);
   await stop(node);
   const { report } = inspect(node);

@@ -13,7 +13,9 @@ import { until } from '../../../fixtures/until.ts';
 
 const CLUSTER = 'c-test0001';
 
-test('a node whose log has forked keeps the old archive, and begins a new history', { timeout: 120_000 }, async () => {
+test('a node that is reset to an earlier copy of its data keeps the old log archive, and archives its new writes separately', {
+  timeout: 120_000,
+}, async () => {
   const cluster = await createTestCluster(1, { backupEveryMs: 7 * 86_400_000, recordChanges: true });
   onTestFinished(() => cluster.close());
   const node = cluster.node(1);

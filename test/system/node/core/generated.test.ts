@@ -13,7 +13,7 @@ function codecsIn(checkout: string): Record<string, string> {
   return Object.fromEntries(globSync(`${FOLDER}/**/*.ts`, { cwd: checkout }).map((file) => [file, read(file)]));
 }
 
-test('npm run gen reproduces the committed codecs', () => {
+test('npm run gen reproduces the committed protobuf codecs', () => {
   const copy = mkdtempSync(join(tmpdir(), 'gen-'));
   onTestFinished(() => rmSync(copy, { recursive: true }));
   cpSync(join(root, FOLDER), join(copy, FOLDER), { recursive: true, filter: (path) => !path.endsWith('.ts') });

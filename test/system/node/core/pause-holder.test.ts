@@ -47,7 +47,7 @@ const hold = (pause: Partial<NodePauseRequest> = {}) => {
   return runPauseHolder(words.slice(1));
 };
 
-it('the pause holder suspends a process, and resumes it at the deadline', async () => {
+it("the fault injector's pause helper suspends a process, and resumes it at the deadline", async () => {
   const holding = hold();
   await until('the stop', () => isProcessSuspended(node));
   expect(existsSync(join(nodeDir, nodeLayout.pause))).toBe(true);
@@ -57,30 +57,30 @@ it('the pause holder suspends a process, and resumes it at the deadline', async 
   expect(isSameProcessAlive(node)).toBe(true);
 });
 
-it('the pause holder does not suspend another process that has reused the pid', async () => {
+it("the fault injector's pause helper does not suspend another process that has reused the pid", async () => {
   const holding = hold({ node: { ...node, startTime: '1' } });
   expect(isProcessSuspended(node)).toBe(false);
   expect(await holding).toBe(1);
 });
 
-it('the pause holder exits when the suspended process is killed', async () => {
+it("the fault injector's pause helper exits when the suspended process is killed", async () => {
   const holding = hold({ untilUptimeMs: hostUptimeMs() + 60_000 });
   await until('the stop', () => isProcessSuspended(node));
   child.kill('SIGKILL');
   expect(await holding).toBe(0);
 });
 
-it('the pause holder suspends nothing if it cannot record the pause on disk', async () => {
+it("the fault injector's pause helper suspends nothing if it cannot record the pause on disk", async () => {
   expect(await hold({ nodeDir: '/dev/null' })).toBe(PAUSE_NOT_SAVED_EXIT_CODE);
   expect(isProcessSuspended(node)).toBe(false);
 });
 
-it('the pause holder exits with code 2 on invalid arguments', async () => {
+it("the fault injector's pause helper exits with code 2 on invalid arguments", async () => {
   expect(await runPauseHolder(['--fault', 'f-aaaaaaaa', '--pid', '1', '--start', '1', '--until', '5'])).toBe(2);
   expect(findNodePause(node)).toBeNull();
 });
 
-it("another user's process with the same arguments is not mistaken for the pause holder", async ({ skip }) => {
+it("another user's process with the same arguments is not mistaken for the pause helper", async ({ skip }) => {
   skip(process.getuid?.() !== 0, 'only root can start a process as another user');
   const words = pauseHolderArguments({ faultId: 'f-aaaaaaaa', node, untilUptimeMs: hostUptimeMs() + 60_000, nodeDir });
   const isFound = async (uid: number) => {

@@ -14,7 +14,9 @@ import { COMMIT_OF, PREVIOUS_RELEASE, releasedBundle } from '../../../fixtures/r
 const MINUTE_MS = 60_000;
 const nowUnixMs = Date.UTC(2026, 5, 1, 9, 0, 0);
 
-it('a flight record written by 0.4.0 is read in full, and its incidents are found', { timeout: 120_000 }, async () => {
+it("a node's metrics recording written by 0.4.0 is read in full, and its incidents are found", {
+  timeout: 120_000,
+}, async () => {
   const source = join(dirname(releasedBundle(COMMIT_OF['0.4.0'])), 'cluster-node/recorder');
   const writer = (await import(join(source, 'recorder.ts'))) as { Recorder: typeof FlightRecorder };
   const reader = (await import(join(source, 'read.ts'))) as { readRecording: typeof readFlightRecord };
@@ -49,7 +51,7 @@ it('a flight record written by 0.4.0 is read in full, and its incidents are foun
 });
 
 it.for(['0.5.0', '0.6.0', '0.7.0', '0.8.0'] as const)(
-  '13 months of flight record written by %s are read, with the detail around incidents',
+  '13 months of recorded metrics written by %s are read, with the detail around incidents',
   { timeout: 120_000 },
   async (version) => {
     const source = join(dirname(releasedBundle(COMMIT_OF[version])), 'cluster-node/monitoring/recorder');

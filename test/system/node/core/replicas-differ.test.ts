@@ -94,7 +94,7 @@ test('a diverged node whose snapshot is ahead of the majority serves no read, ev
   expect(await odd.sample()).toMatchObject({ appliedUpTo, votes: false });
 });
 
-test('two nodes with different logs serve no client until the third node gives one a majority', async () => {
+test('two nodes that have decided different values for the same slots serve no client until the third node gives one of them a majority', async () => {
   cluster = await createTestCluster(3);
   const [odd, second, third] = await diverge({ alices: 3, bobs: 20 });
   third.signal('SIGTERM');

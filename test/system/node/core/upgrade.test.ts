@@ -68,7 +68,7 @@ it.for(hasReleased() ? directions : [])(
   },
 );
 
-it.runIf(hasReleased())('every node can lead during an upgrade from the previous release, with no loss', async () => {
+it.runIf(hasReleased())('every node can lead during an upgrade from the previous release, losing no data', async () => {
   const mixed = await createTestCluster(3, { recordChanges: true });
   cluster = mixed;
   const released = releasedBundle(PREVIOUS_RELEASE);

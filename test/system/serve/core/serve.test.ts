@@ -85,7 +85,7 @@ function opens(secret: string | null, headers: Record<string, string>): Promise<
   });
 }
 
-describe('a sign-in link', () => {
+describe('a sign-in link for the web console', () => {
   it('opens one session, without a cookie', async () => {
     const url = server.newUrl();
     expect(await openSession(url)).toMatchObject({ status: 200, cookies: [] });
@@ -129,7 +129,7 @@ describe('a sign-in link', () => {
     expect((await openSession(url, { origin: server.origin })).status).toBe(200);
   });
 
-  it('is issued again by a running engine, unless that serves no console', async () => {
+  it('can be issued again by a running backend process, unless that serves no web console', async () => {
     const engine = { router: {}, close: async () => {} } as never;
     expect(await addressOfRunningConsole(folder)).toBeNull();
     const silent = await openEngineSocket(engine, folder);
@@ -147,7 +147,7 @@ describe("the console's web server", () => {
     expect((await openSession(server.origin, { 'synod-session': 'A'.repeat(43) })).status).toBe(403);
   });
 
-  it('serves an incident bundle only to its own sessions', async ({ onTestFinished }) => {
+  it('serves an incident export only to signed-in sessions', async ({ onTestFinished }) => {
     const bundle = Buffer.from('recorded');
     const viewer = await serveConsole({ engine: null, bundle, appDir: folder, port: 0, command: '' });
     onTestFinished(viewer.close);
@@ -184,7 +184,7 @@ describe("the console's web server", () => {
   });
 });
 
-describe('the web server does not crash', () => {
+describe("the console's web server does not crash", () => {
   /** Sends raw bytes and resets the connection once something came back, or at once. */
   function sendRaw(bytes: string, waitForAnswer: boolean): Promise<void> {
     return new Promise((resolve) => {
@@ -247,7 +247,7 @@ describe('a client that breaks the WebSocket protocol', () => {
   });
 });
 
-describe('the WebSocket to the engine', () => {
+describe("the web console's WebSocket to its backend", () => {
   it('opens for a signed-in page of the same origin', async () => {
     expect(await opens(await logIn(), { origin: server.origin })).toBe(true);
   });
@@ -277,7 +277,7 @@ describe('the WebSocket to the engine', () => {
   });
 });
 
-describe('a browser that stops reading', () => {
+describe("a browser that stops reading from the console's WebSocket", () => {
   async function connected() {
     const { origin } = server;
     const socket = new WebSocket(`${origin.replace('http', 'ws')}/rpc`, ['synod', await logIn()], { origin });
@@ -300,7 +300,7 @@ describe('a browser that stops reading', () => {
     other.socket.close();
   });
 
-  it('makes the engine compute only what fits into the buffers, even for a burst of streams', async () => {
+  it('makes the backend compute only what fits into the buffers, even for a burst of streams', async () => {
     const [stalled, other] = [await connected(), await connected()];
     stalled.socket.pause();
     const opened = Promise.allSettled(Array.from({ length: 50 }, () => stalled.client.chart()));

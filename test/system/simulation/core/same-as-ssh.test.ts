@@ -124,7 +124,7 @@ function lockOf({ run, place }: Stage, holder: string, token: string) {
   };
 }
 
-describe.skipIf(process.platform !== 'linux')('a simulated host is like a real one (needs Linux)', () => {
+describe.skipIf(process.platform !== 'linux')('a simulated host behaves like a real SSH host (needs Linux)', () => {
   const pool = new SshPool({ knownHostsPaths: [] });
   let server: SshServer;
   let session: HostSession;
@@ -210,7 +210,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       });
     }));
 
-  it('when two consoles compete for the lock and write the record', () =>
+  it('when two consoles compete to lock and redefine a cluster', () =>
     onBoth(async (stage) => {
       const [first, again, second] = [
         lockOf(stage, 'k-1', 'o-1'),
@@ -239,7 +239,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host is like a real o
       expect(await first.read()).toMatchObject({ kept: { lock: 'foreign' } });
     }));
 
-  it('when data is fenced, set aside, put back and deleted', () =>
+  it('when node data is superseded, set aside, put back and deleted', () =>
     onBoth(async (stage) => {
       const { run, place } = stage;
       const paths = place.node(nodeId);

@@ -9,7 +9,7 @@ import { hasSshd, SSHD, type SshServer, startOpenSsh } from '../../../fixtures/s
 const canCompare = hasSshd && existsSync('/usr/bin/ssh');
 it.for(canCompare ? [] : [`skipped: no ssh and ${SSHD} here to compare with`])('%s', (_reason, { skip }) => skip());
 
-describe.runIf(canCompare)('known_hosts', () => {
+describe.runIf(canCompare)('checking a host key against known_hosts', () => {
   let place: SshServer;
   let stranger: string;
   beforeAll(async () => {
