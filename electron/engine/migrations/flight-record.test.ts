@@ -29,17 +29,17 @@ it.each([
   ['alarm', 'over: there is room for the log in /d again', { alarm: { isOver: true } }],
   ['faultInjected', 'fault f-ab12cd34 for 5000 ms: messages vanish on node-1→node-2', { faultId: 'f-ab12cd34' }],
   ['faultEnded', 'fault f-ab12cd34 ended: healed', { faultId: 'f-ab12cd34' }],
-])('an old %s event gets its typed fields from its text: %s', (kind, text, fields) => {
+])('migrating an old node event %s parses typed fields from its text: %s', (kind, text, fields) => {
   expect(migratedEvent({ kind, text })).toMatchObject({ text, ...fields });
 });
 
-it('migrating an event that already has its typed fields ignores its text', () => {
+it("migrating a node's recorded event that already has its typed fields ignores its text", () => {
   const alarm = { kind: 'peerLog', isOver: true };
   expect(migratedEvent({ kind: 'alarm', alarm, text: DISK_FULL })?.alarm).toEqual(alarm);
   expect(migratedEvent({ kind: 'faultEnded', faultId: 'f-1', text: 'fault f-2 ended: healed' })?.faultId).toBe('f-1');
 });
 
-it('migrating old samples infers from the writes whether clients were served, and leaves calls unmeasured', () => {
+it("migrating a node's old metric samples infers from the write count whether clients were served, and leaves request counts unmeasured", () => {
   expect(
     migratedSamples({ writes: 3, requestBytes: 90 }, { writes: 0 }, { writes: 3, isMemoryShort: 1 }),
   ).toMatchObject([
@@ -49,14 +49,14 @@ it('migrating old samples infers from the writes whether clients were served, an
   ]);
 });
 
-it('migrating old samples infers a stall only at a leader that decides none of its open slots', () => {
+it("migrating a node's old metric samples infers stalled commits only at a leader that decides none of its open Paxos slots", () => {
   const open = { decidedUpTo: 8, undecidedSlots: 2 };
   const samples = migratedSamples({ decidedUpTo: 7 }, open, open, { ...open, believedLeader: 2 }, { decidedUpTo: 8 });
   const states = samples.map((sample) => judgeRecordedClientService([{ memberSlot: 1, sample }]).state);
   expect(states).toEqual(['served', 'served', 'stopped', 'served', 'served']);
 });
 
-it("migrating a sample that has the node's own serving report leaves it unchanged", () => {
+it("migrating a node's metric sample that already says whether clients were served leaves it unchanged", () => {
   const figures = { stalledMs: 0, servedMsAgo: 700, writes: 3, decidedUpTo: 8, undecidedSlots: 2 };
   expect(migratedSamples(figures, figures)).toMatchObject([figures, figures]);
 });

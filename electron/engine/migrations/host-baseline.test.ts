@@ -3,7 +3,7 @@ import { migrateHostBaseline } from './host-baseline.ts';
 
 const taken = { takenAtUnixMs: 1, place: 'home' };
 
-it("migrating an old host baseline finds its folders, keeps only Synod's units, and marks lingering unknown", () => {
+it("migrating an old record of a host's pre-install state finds its folders, keeps only Synod's systemd units, and marks lingering unknown", () => {
   const kept = ['file /srv directory 755 root:root', 'unit synod-n-1.service enabled'];
   const stored = { ...taken, lines: [...kept, 'unit cron.service enabled'] };
   expect(migrateHostBaseline(stored, ['/srv', '/mnt'])).toEqual({
@@ -14,7 +14,7 @@ it("migrating an old host baseline finds its folders, keeps only Synod's units, 
   });
 });
 
-it('migrating a current host baseline leaves it unchanged', () => {
+it("migrating a record of a host's pre-install state that is already in the current format leaves it unchanged", () => {
   const stored = { ...taken, lines: ['linger off'], folders: ['/mnt'] };
   expect(migrateHostBaseline(stored, ['/srv'])).toEqual({ ...stored, unmeasured: [] });
 });

@@ -17,13 +17,13 @@ function clientWith(fill: HistoryCallDeps['gaps']['fill']) {
   return createRouterClient(historyHandlers(parts as unknown as HistoryCallDeps));
 }
 
-it('a history query names a node whose flight record cannot be read although its host answers', async () => {
+it('a query of the metrics history names a node whose recorded metrics cannot be read although its host answers', async () => {
   const question = { keys: [`${member.nodeId}/keys`], ...period, fillsGaps: true };
   expect((await clientWith(async () => [member.nodeId]).query(question)).notice).toContain('node-1 cannot be read');
   expect((await clientWith(async () => []).query(question)).notice).toBeNull();
 });
 
-it('a history export first fills the period from the flight records', async () => {
+it('an export of the metrics history first backfills the period from the metrics that the nodes recorded', async () => {
   const fill = vi.fn(async () => []);
   await clientWith(fill).export(period);
   expect(fill).toHaveBeenCalledWith(member.clusterId, period);

@@ -65,7 +65,7 @@ function synods({ groups, hosts }: ParsedInventory, { files }: Sample) {
 
 const listedBy = (name: string) => ansibles(recording.listed[name] ?? { groups: {}, hostvars: {} });
 
-describe(`the inventory reader, compared with a recording of ${recording.version},`, () => {
+describe(`the Ansible inventory reader, compared with a recording of ${recording.version},`, () => {
   it('has a recording of the current samples; otherwise run test/fixtures/inventories/main.ts', () => {
     expect(recording.samplesDigest).toBe(samplesDigest);
   });
@@ -104,7 +104,7 @@ const saved: Record<string, (text: string) => Uint8Array> = {
   'a byte order mark and no-break spaces': (text) => Buffer.from(`\ufeff${text.replaceAll(' ', '\u00a0')}`),
 };
 
-it.for(Object.entries(saved))('an inventory that is saved with %s is read the same', async ([, save]) => {
+it.for(Object.entries(saved))('an Ansible inventory saved with %s is read the same', async ([, save]) => {
   for (const name of ['ini', 'yaml', 'folder'] as const) {
     const sample: Sample = samples[name];
     const files = Object.entries(sample.files).map(([path, text]) => [path, save(text)]);
@@ -112,7 +112,7 @@ it.for(Object.entries(saved))('an inventory that is saved with %s is read the sa
   }
 });
 
-it('the inventory reader warns with the line of each entry that it skips', async () => {
+it('the Ansible inventory reader warns with the line number of each entry that it skips', async () => {
   const lines = async ({ inventory, files }: Sample) =>
     (await read(inventory, files)).warnings.map((one) => /line (\d+)/.exec(one)?.[1]);
   expect(await lines(samples.ini)).toEqual(['30']);
@@ -130,7 +130,7 @@ it.for([
   expect(JSON.stringify(failure)).not.toContain('hunter2');
 });
 
-describe('a source that only Ansible can read:', () => {
+describe('an inventory source that only Ansible itself can read:', () => {
   const vault = '$ANSIBLE_VAULT;1.1;AES256\n3030\n';
   const unread = {
     'cloud.py': ['#!/usr/bin/env python3\n', 'script'],
@@ -157,7 +157,7 @@ describe('a source that only Ansible can read:', () => {
   });
 });
 
-describe('the inventory reader', () => {
+describe('the Ansible inventory reader', () => {
   const times = (count: number, line: (at: number) => string) =>
     Array.from({ length: count }, (_, at) => line(at)).join('');
 

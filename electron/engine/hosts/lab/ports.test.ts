@@ -11,7 +11,7 @@ async function reserve(candidates?: string[]): Promise<LabNetwork> {
 
 const firstAddressOf = (network: LabNetwork) => network.addressOf(1).replace(/\d+$/, '1');
 
-it('a new lab skips the loopback network of a lab that is being created or is running', async () => {
+it('a new lab (simulated hosts on this machine) avoids the loopback addresses of another lab that is being created or is running', async () => {
   const [starting, up, free] = [await reserve(), await reserve(), await reserve()];
   const host = createServer().listen(0, up.addressOf(2));
   onTestFinished(() => void host.close());
@@ -22,10 +22,10 @@ it('a new lab skips the loopback network of a lab that is being created or is ru
   expect(chosen.addressOf(1)).toBe(free.addressOf(1));
 });
 
-it('a lab gives all hosts 127.0.0.1 if no loopback network is free', async () => {
+it('a lab (simulated hosts on this machine) gives all its hosts 127.0.0.1 if no other loopback network is free', async () => {
   expect((await reserve([])).addressOf(3)).toBe('127.0.0.1');
 });
 
-it('a lab from an earlier release gets further addresses in its own network', () => {
+it('a lab (simulated hosts on this machine) from an earlier release gives new hosts addresses in the loopback network that it already uses', () => {
   expect(labNetworkOf('127.0.0.11').addressOf(4)).toBe('127.0.0.14');
 });

@@ -28,7 +28,7 @@ it.for([
   expect(compare(keys)).resolves.toBeUndefined(),
 );
 
-it('an expected host key that the host does not have is refused', () =>
+it('a host is refused if it does not have the SSH host key that the user expects', () =>
   expect(compare({ trusted: ['ecdsa'], onHost: ['ecdsa', 'rsa'] })).rejects.toMatchObject({
     failure: { kind: 'hostKeyMismatch' },
   }));

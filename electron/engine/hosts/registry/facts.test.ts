@@ -14,6 +14,6 @@ test.for<[string, string, HostFacts['privilege'], string, boolean]>([
   ['no rights', `${session}${logind(true)}linger=needsRoot\n`, 'none', 'needsPassword', true],
   ['logind does not answer', `${session}linger=needsRoot\n`, 'sudo', 'off', false],
   ['sshd without PAM', `cgroup=0::/system.slice/ssh.service\n${logind(true)}`, 'sudo', 'off', false],
-])('lingering and kill-at-logout are detected: %s', ([, stdout, privilege, lingering, isKilledAtLogout]) => {
+])("systemd's linger and logout kill are read: %s", ([, stdout, privilege, lingering, isKilledAtLogout]) => {
   expect(parseLoginLifetime(stdout, { user: 'ops', privilege })).toEqual({ lingering, isKilledAtLogout });
 });

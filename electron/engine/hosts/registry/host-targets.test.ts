@@ -46,7 +46,7 @@ it.for(Object.keys(layouts))('listing ten times the SSH hosts takes at most ten 
   expect(await workFor(layout, 200)).toBeLessThanOrEqual(10 * (await workFor(layout, 20)));
 });
 
-it('a command keeps the SSH configuration that it listed, while consoles and other commands see changes', async () => {
+it('a CLI command keeps using the SSH configuration from when it listed the hosts, while the app and other commands see later edits', async () => {
   let text = 'Host db\n Port 1\n HostKeyAlias first\n';
   const read = async (path: string) => (path === '/config' ? text : null);
   const world = localSshConfigEnvironment({ home: '/home', files: [{ path: '/config', kind: 'user' }], read });

@@ -19,7 +19,7 @@ async function seenBy(prompts: PromptQueue, caller: EngineCaller): Promise<strin
   return [];
 }
 
-it("a command sees its own prompts and the engine's, and a console sees all prompts", async () => {
+it('a CLI command sees the SSH login prompts that it or background work caused, and the app sees all prompts', async () => {
   const prompts = new PromptQueue();
   const [one, other, console] = [arrives(), arrives(), arrives({ isConsole: true })];
   void onBehalfOf(one, () => ask(prompts, 'one'));
@@ -30,12 +30,12 @@ it("a command sees its own prompts and the engine's, and a console sees all prom
   prompts.close();
 });
 
-it("the prompt of a non-interactive command is declined, not shown at another command's terminal", async () => {
+it("an SSH login prompt caused by a non-interactive CLI command is declined, not shown at another command's terminal", async () => {
   arrives();
   expect(await onBehalfOf(arrives({ canAnswer: false }), () => ask(new PromptQueue(), 'cron'))).toBeNull();
 });
 
-it('the prompt of a command that exits passes to another, and is declined after the last one exits', async () => {
+it('an SSH login prompt passes to another CLI command when its own exits, and is declined after the last command exits', async () => {
   const prompts = new PromptQueue();
   const [one, other] = [arrives(), arrives()];
   const leave = (caller: EngineCaller) => connectedCallers.delete(caller) && prompts.dismiss(caller);
@@ -46,7 +46,7 @@ it('the prompt of a command that exits passes to another, and is declined after 
   expect(await answer).toBeNull();
 });
 
-it("a person's prompt is hidden from other admins until that person leaves", async () => {
+it('an SSH login prompt that one admin caused is hidden from other admins until that admin disconnects', async () => {
   const prompts = new PromptQueue();
   const as = <T>(name: string, work: () => T) => asPerson({ name, role: 'admin' }, work);
   const [ofAnn, ofBob] = [

@@ -9,7 +9,7 @@ import {
   evictCompressedBlocks,
 } from './compressed-blocks.ts';
 
-it("an upload's blocks are compressed once for several hosts, and can start at any offset", async () => {
+it('a file uploaded to several hosts is compressed only once, in blocks, and an upload can start at any offset', async () => {
   const content = Buffer.alloc(2.5 * COMPRESSION_BLOCK_BYTES, 'seven b');
   const read = vi.fn((from: number, end: number) => Readable.from([content.subarray(from, end)]));
   const source = { sha256: 'digest', totalBytes: content.length, read };
@@ -22,7 +22,7 @@ it("an upload's blocks are compressed once for several hosts, and can start at a
   expect(read).toHaveBeenCalledTimes(7);
 });
 
-it('the compressed bytes sent are mapped to an offset in the file, also within a block', () => {
+it('an upload converts the count of compressed bytes sent to an offset in the original file, also in the middle of a block', () => {
   const offsets = new CompressedBlockOffsets(500);
   offsets.add(1000, 100);
   offsets.add(2000, 1000);
@@ -30,7 +30,7 @@ it('the compressed bytes sent are mapped to an offset in the file, also within a
   expect(new CompressedBlockOffsets(500).fileByteAt(70)).toBe(570);
 });
 
-it('cached upload blocks are kept apart by codec, so each host gets its own', async () => {
+it('the cache of compressed upload blocks is separate for each codec, so each host gets the compression that it asked for', async () => {
   const content = Buffer.from('runtime');
   const source = { sha256: 'other', totalBytes: content.length, read: () => Readable.from([content]) };
   expect(gunzipSync(await buffer(compressedBlocks(source, 'gzip', 0, () => {})))).toEqual(content);

@@ -49,7 +49,7 @@ describe.for(['/bin/sh', '/bin/bash'].filter(existsSync))('a remote script run b
     };
   }
 
-  it('runs to its end although a command reads all of its input', async () => {
+  it('runs to its end even if one of its commands consumes all of stdin', async () => {
     const script = `cat >/dev/null\n${'# more than a shell reads at once\n'.repeat(500)}printf last`;
     expect(await runRemoteScript(host(), reading(script))).toBe('last');
   });
@@ -59,7 +59,7 @@ describe.for(['/bin/sh', '/bin/bash'].filter(existsSync))('a remote script run b
     async (script) => expect(await runRemoteScript(host(), reading(script))).toBe('a\n'),
   );
 
-  it('fails with its own exit code', () =>
+  it("reports the script's own exit code when it fails", () =>
     expect(runRemoteScript(host(), changing('set -e; (echo why >&2; exit 2); true'))).rejects.toMatchObject({
       kind: 'commandFailed',
       exitCode: 2,
@@ -90,7 +90,7 @@ describe.for(['/bin/sh', '/bin/bash'].filter(existsSync))('a remote script run b
       await expect(runRemoteScript(losing, reading(shell))).rejects.toMatchObject({ kind: 'scriptCutOff' });
   });
 
-  it('has an unknown outcome if it is killed', async () => {
+  it('is reported as having an unknown outcome if it is killed', async () => {
     const error = await runRemoteScript(host(), changing(": secret; sh -c 'kill -9 $PPID'; :")).catch(
       (one: unknown) => one,
     );

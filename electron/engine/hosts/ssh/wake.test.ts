@@ -16,21 +16,21 @@ function watched() {
   return { world, pass };
 }
 
-it('the wake monitor reports nothing for polls that come on time or slightly late', () => {
+it('the detector of system sleep reports nothing if its timer fires on time or slightly late', () => {
   const { pass, world } = watched();
   expect([pass(WAKE_POLL_MS), pass(WAKE_POLL_MS * 2), pass(WAKE_POLL_MS)]).toEqual([false, false, false]);
   world.addresses.reverse();
   expect(pass(WAKE_POLL_MS)).toBe(false);
 });
 
-it('the wake monitor detects a sleep by either clock, but not a clock that is set back', () => {
+it('the detector of system sleep notices a jump in the wall clock or the monotonic clock, but ignores a clock that is set back', () => {
   const { pass } = watched();
   expect(pass(WAKE_POLL_MS, 600_000)).toBe(true);
   expect(pass(600_000)).toBe(true);
   expect(pass(WAKE_POLL_MS, -600_000)).toBe(false);
 });
 
-it('the wake monitor reports a change of network once', () => {
+it("the detector of system sleep and network changes reports a change of this machine's network only once", () => {
   const { pass, world } = watched();
   world.addresses = ['192.168.1.7'];
   expect([pass(WAKE_POLL_MS), pass(WAKE_POLL_MS)]).toEqual([true, false]);

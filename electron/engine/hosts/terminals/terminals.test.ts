@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { asPerson } from '../../state/computer/person.ts';
 import { Terminals } from './terminals.ts';
 
-it('only the person who opened a terminal can type into it', async () => {
+it('only the person who opened an SSH terminal on a host can type into it', async () => {
   const shell = { stdin: new PassThrough(), stderr: new PassThrough(), close() {} };
   const terminals = new Terminals({
     hosts: { get: () => ({ name: 'db1' }), connection: async () => ({ shell: async () => shell }) },

@@ -30,7 +30,7 @@ const bundle: IncidentBundle = {
   ],
 };
 
-describe('an untrusted bundle file', () => {
+describe('an untrusted file that is opened as an incident bundle (a diagnostics export)', () => {
   const packed = (changes: object) => gzipSync(JSON.stringify({ ...bundle, ...changes }));
 
   it("is refused without parsing if it is another program's JSON, even if that quotes a bundle", async () => {
@@ -57,9 +57,9 @@ describe('an untrusted bundle file', () => {
     expect((await readBundle(new Blob([wide]))).missing).toEqual(['\u225b']);
   });
 
-  it('is read if it is a bundle', async () => expect(await readBundle(new Blob([packed({})]))).toEqual(bundle));
+  it('is read if it is valid', async () => expect(await readBundle(new Blob([packed({})]))).toEqual(bundle));
 
-  it('gets a report and the newer fields if 0.3.0 wrote it', async () => {
+  it('gets a post-mortem report and the fields of the current format if release 0.3.0 wrote it', async () => {
     const period = { fromUnixMs: bundle.fromUnixMs, toUnixMs: bundle.toUnixMs };
     const proof = (key: string) => ({ ...period, text: 'Writes stopped.', link: { kind: 'chart', keys: [key] } });
     const cause = { ...period, cause: 'slowDisk', title: 'Slow disk', text: '', nodeIds: [], hostIds: [] };

@@ -3,7 +3,7 @@ import { readBundleAttachments } from './gather.ts';
 
 afterEach(() => void vi.useRealTimers());
 
-test('a host that does not respond delays a bundle by at most a minute', async () => {
+test('a host that does not respond delays the collection of a diagnostics bundle by at most a minute', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   const reading = readBundleAttachments(
     new Map<string, () => Promise<unknown>>([

@@ -30,8 +30,8 @@ const shown = (part: Declared, options = DEFAULT) => redacted({}, options, [part
 
 beforeEach(calmDown);
 
-describe('in a bundle, a string field', () => {
-  it.for([DEFAULT, WITH_KEYS, ANONYMOUS])('is withheld until its kind is declared, with %j', (options) => {
+describe('in a redacted diagnostics bundle, a string field', () => {
+  it.for([DEFAULT, WITH_KEYS, ANONYMOUS])('is withheld unless its schema says what it holds, with %j', (options) => {
     const schema = z.object({
       declared: stringOf('safe').max(9).optional(),
       fixed: z.enum(['on', 'off']),
@@ -65,7 +65,7 @@ describe('in a bundle, a string field', () => {
     });
   });
 
-  it('that declares a name gets the same placeholder as that name gets in free text', () => {
+  it('that holds a client, key or address gets the same placeholder as that name gets in free text', () => {
     const schema = z.object({
       text: stringOf('text'),
       key: stringOf('key'),
@@ -82,7 +82,7 @@ describe('in a bundle, a string field', () => {
     expect(shown({ schema, value }, WITH_KEYS)).toEqual(value);
   });
 
-  it("of a receiver, S3, a proxy or a standby's source names no machine once addresses are replaced", () => {
+  it("of an alert receiver, S3, a proxy or a standby's source cluster names no machine when addresses are anonymized", () => {
     const mail = {
       to: ['marker@mail'],
       from: 'marker@from',
@@ -116,7 +116,7 @@ describe('in a bundle, a string field', () => {
   });
 });
 
-describe('a redacted bundle', () => {
+describe('a redacted diagnostics bundle', () => {
   const line = (sourceId: string, identifier: string | null, line: string) => ({
     sourceId,
     identifier,
@@ -133,9 +133,9 @@ describe('a redacted bundle', () => {
     ["etcdctl --user root:hunter2 --password 'hunter 2'", 'etcdctl --user root:[removed] --password [removed]'],
     ['https://ops:hunter2@db1:2379 https://db2:2379', 'https://ops:[removed]@db1:2379 https://db2:2379'],
     ['a -----BEGIN EC PRIVATE KEY-----\nhunter2\n-----END EC PRIVATE KEY----- b', 'a [removed] b'],
-  ])('%j', (text, wanted) => expect(clean({ journal: [line('n-1', null, text)] }).journal[0]?.line).toBe(wanted));
+  ])('masks %j', (text, wanted) => expect(clean({ journal: [line('n-1', null, text)] }).journal[0]?.line).toBe(wanted));
 
-  it("keeps kernel lines of a host's journal, and only counts the lines that may contain commands", () => {
+  it("keeps the kernel lines of a host's systemd journal, but only a count of the lines that may contain commands", () => {
     const kept = line('h-1', 'kernel', 'Out of memory: Killed process 7');
     const others = [
       line('h-1', 'sudo', 'COMMAND=/bin/etcdctl put a hunter2'),
@@ -147,7 +147,7 @@ describe('a redacted bundle', () => {
     });
   });
 
-  it('names keys only on demand, and never has the digest of a value', () => {
+  it('includes the names of stored keys only if asked to, and never the digest of a value', () => {
     const actions = [
       {
         kind: 'keyPut',
@@ -163,7 +163,7 @@ describe('a redacted bundle', () => {
     expect(clean({ actions }, WITH_KEYS).actions).toMatchObject([{ title: 'Write a b', outcome: null }]);
   });
 
-  it("omits the outcome of another console's entry, which may name unknown machines, and keeps its label", () => {
+  it('omits the outcome text of an audit entry from another console, which may name unknown machines, but keeps its signature status', () => {
     const actions = [
       { kind: 'nodeStop', outcome: 'db9 did not answer', isOfOtherConsole: true, signature: 'unsigned' } as AuditEntry,
     ];
@@ -185,7 +185,7 @@ describe('a redacted bundle', () => {
     expect(JSON.stringify(clean({ actions }).actions)).not.toContain('config/db');
   });
 
-  it('does not name a limited client in the audit log, the timeline or a mark once addresses are replaced', () => {
+  it('does not name a rate-limited client in the audit log, the timeline or a chart annotation when addresses are anonymized', () => {
     const [title, outcome] = ['Limit web1 to 5 requests', 'web1 is limited.'];
     const records = {
       actions: [{ kind: 'clientLimit', title, outcome } as AuditEntry],
@@ -202,7 +202,7 @@ describe('a redacted bundle', () => {
   it.for<RevisionAuthor>([
     { kind: 'client', address: '10.0.0.7', certificate: 'web1', user: 'ann' },
     { kind: 'console', address: '10.0.0.7', operator: 'ann@web1', why: 'config/ was wrong' },
-  ])('names neither the $kind that deleted many keys, nor their folder', (author) => {
+  ])('names neither the $kind that deleted many keys, nor their prefix', (author) => {
     const stamp = { atUnixMs: facts.fromUnixMs, author };
     const deletion = { keys: 500, isAtLeast: false, prefix: 'config/', fromRevision: 7, toRevision: 7, stamp };
     const nodes = [{ ...node(1), events: [{ atUnixMs: stamp.atUnixMs, kind: 'massDeletion', text: '', deletion }] }];
@@ -214,7 +214,7 @@ describe('a redacted bundle', () => {
 
   const lockout = 'The larger requests of Billing Service at 10.0.0.7 would be refused.';
 
-  it("does not name the clients of a plan's lockout once addresses are replaced", () => {
+  it('does not name the clients that a planned change would lock out, when addresses are anonymized', () => {
     const plan = {
       schema: clusterPlanSchema,
       value: { warnings: [lockout], risks: [{ kind: 'lockout', text: lockout }] },
@@ -224,7 +224,7 @@ describe('a redacted bundle', () => {
     expect(shown(plan)).toEqual(plan.value);
   });
 
-  it('does not name the clients of a lockout that an operation failed with, once addresses are replaced', () => {
+  it('does not name the clients in the error of an operation that would have locked them out, when addresses are anonymized', () => {
     const steps = [{ step: 'Apply', state: 'failed', detail: `host-1: ${lockout.toLowerCase()}` }];
     const records = {
       actions: [
@@ -248,7 +248,7 @@ describe('a redacted bundle', () => {
     );
   });
 
-  it('has no name of a host that has left the fleet', () => {
+  it('does not name a host that has been removed from the managed hosts', () => {
     const entry: Partial<AuditEntry> = { kind: 'hostAdd', host: 'db3', who: 'ann@desk', steps: [], commands: [] };
     const added = { ...entry, address: 'rack7.example.org' } as AuditEntry;
     const replace = addressReplacer(machineNamesIn(added));
@@ -279,7 +279,7 @@ describe('a redacted bundle', () => {
     expect(incidents[1]).toMatchObject({ key: ofNodes.key, title: ofNodes.title, text: ofNodes.text });
   });
 
-  it('replaces URLs and domains that no field declares, and keeps the names of files', () => {
+  it('replaces URLs and domain names that appear only in free text, and keeps file names', () => {
     const replace = addressReplacer([]);
     expect(replace('PUT http://minio:9000/bucket/a: ENOTFOUND s3.example.org.')).toBe(
       'PUT http://address-1:9000/…: ENOTFOUND address-2.',

@@ -19,7 +19,7 @@ beforeEach(() => {
 
 const outage = () => facts.nodes.flatMap(({ samples }) => samples.slice(21));
 
-test('short restarts do not explain a long outage', () => {
+test('the post-mortem does not accept short node restarts as the explanation of a long outage', () => {
   expect(explainIncident(facts)).toMatchObject({
     verdict: 'unknown',
     report: { title: 'Writes stopped: cause not known' },
@@ -27,7 +27,7 @@ test('short restarts do not explain a long outage', () => {
   });
 });
 
-test('of two causes, the one that covers more of the outage is listed first', () => {
+test('of two causes, the post-mortem lists first the one that covers more of the outage', () => {
   for (const sample of node(2).samples.slice(21, 33)) sample.isDiskFull = 1;
   for (const sample of node(3).samples.slice(24, 50)) sample.fsyncP50Ms = 900;
   expect(
@@ -40,7 +40,7 @@ test('of two causes, the one that covers more of the outage is listed first', ()
 test.each([
   ['notYetValid', 'wrong clocks on node-2 and node-3'],
   ['expired', 'peer connections refused at node-2 and node-3'],
-] as const)('nodes that refuse every certificate as %s are the cause', (flaw, cause) => {
+] as const)('the post-mortem blames nodes that refuse every peer certificate as %s', (flaw, cause) => {
   for (const peer of outage().flatMap(({ peers }) => peers)) peer.heartbeats = 0;
   for (const second of [22, 32, 42, 52])
     for (const slot of [2, 3])
@@ -51,7 +51,7 @@ test.each([
   expect(causes.filter(({ explains }) => explains)).toHaveLength(1);
 });
 
-test('a series of crashes is reported to its end, and a slow commit between them does not replace its cause', () => {
+test('the post-mortem reports a series of crashes up to the last one, and a slow commit between them does not replace them as the cause', () => {
   calmDown();
   const crashes = [18, 28, 38].map((second) => ({ fromUnixMs: at(second) - 300, toUnixMs: at(second) }));
   for (const { toUnixMs: atUnixMs } of crashes)
@@ -94,7 +94,7 @@ const injected = (kind: 'slowDisk' | 'kill', slot: number) => ({
   toUnixMs: at(35),
 });
 
-test('a mild fault does not explain a real outage during it', () => {
+test('the post-mortem does not accept a mild injected fault as the explanation of a real outage during it', () => {
   calmDown();
   facts.faults.push(injected('slowDisk', 3));
   end(1, 'killed');
@@ -105,14 +105,14 @@ test('a mild fault does not explain a real outage during it', () => {
   expect(findRealFailures(facts).map(({ name }) => name)).toEqual(['killed', 'killed']);
 });
 
-test('retransmissions do not cast doubt on a lasting freeze', () => {
+test('the post-mortem still blames lastingly frozen nodes for an outage when another node sees TCP retransmissions', () => {
   calmDown();
   for (const slot of [1, 2]) end(slot, 'killed', { existedMsAgo: 0 });
   suffer([3], { hasQuorum: 0, believedLeader: 0, writes: 0, decidedUpTo: 600, tcpRetransmits: 40 });
   expect(explainIncident(facts).causes[0]).toMatchObject({ cause: 'paused', explains: true });
 });
 
-test('a fault that kills a node accounts only for that node', () => {
+test('an injected fault that kills one node does not hide that another node was killed by a real failure', () => {
   calmDown();
   facts.faults.push(injected('kill', 1));
   end(1, 'killed');
@@ -120,7 +120,7 @@ test('a fault that kills a node accounts only for that node', () => {
   expect(findRealFailures(facts).map(({ nodes }) => nodes[0]?.name)).toEqual(['node-2']);
 });
 
-test('the figures of a closed incident are final, although a node is still down', () => {
+test("the post-mortem's figures for a closed incident are final, although a node is still down", () => {
   calmDown();
   node(2).samples.splice(21);
   node(2).lastRun = { way: 'killed', text: 'was killed', agoMs: 40_000 };

@@ -10,7 +10,7 @@ const effect = () => explainIncident(facts, 'UTC').effect?.text;
 test.for([
   [7000, 'Writes stopped for 20 s from 14:02:14.'],
   [5, 'Writes stopped for 6 s from 14:02:21 (and 2 more times, 18 s in total).'],
-] as const)('one decision every 7 s counts as one or several outages, for writes of %i ms', ([commitP50Ms, text]) => {
+] as const)('a commit every 7 s is one outage or several if writes take %i ms', ([commitP50Ms, text]) => {
   for (const { samples } of facts.nodes)
     for (const [second, sample] of samples.slice(14, 35).entries())
       Object.assign(sample, {
@@ -22,7 +22,7 @@ test.for([
   expect(effect()).toBe(text);
 });
 
-test('an unreachable host and a hung disk on another node are an outage, even without waiting clients', () => {
+test('the post-mortem reports an outage for an unreachable host plus a hung disk on another node, even if no client was waiting', () => {
   Object.assign(node(3), { samples: [], problem: 'It is unreachable.' });
   hear(3, nothing);
   suffer([1, 2], { decidedUpTo: 600, writes: 0 });
@@ -30,7 +30,7 @@ test('an unreachable host and a hung disk on another node are an outage, even wi
   expect(effect()).toBe('Writes stopped for 8 s from 14:02:21.');
 });
 
-test('writes count as stopped if one record is missing with its host, and another with a hanging disk', () => {
+test("the post-mortem says that writes stopped even if two nodes' recorded metrics are unreadable, due to a lost host and a hanging disk", () => {
   for (const slot of [2, 3]) Object.assign(node(slot), { samples: [], problem: 'It timed out.' });
   node(2).present = { ...present, writePendingMs: 40_000 };
   hear(3, nothing);
@@ -38,14 +38,14 @@ test('writes count as stopped if one record is missing with its host, and anothe
   expect(effect()).toMatch(/^Writes stopped/);
 });
 
-test('repeated interruptions of one node are counted, including those in which it was frozen', () => {
+test('the post-mortem counts repeated interruptions of one node, including those in which it was frozen', () => {
   suffer([2], { hasQuorum: 0 });
   expect(effect()).toBe('Writes through node-2 stopped for 10 s from 14:02:20.');
   Object.assign(node(2).samples[39] ?? {}, { longestPauseMs: 4000 });
   expect(effect()).toBe('Writes through node-2 stopped for 10 s from 14:02:20 (and once more, 14 s in total).');
 });
 
-test.each([50, 24])('all timeouts after a short outage count, with a node starved until second %i', (until) => {
+test.each([50, 24])('a post-mortem counts timeouts after an outage, with CPU short until %i s', (until) => {
   for (const { samples } of facts.nodes)
     for (const sample of samples.slice(21, 25)) Object.assign(sample, { hasQuorum: 0, writes: 0, decidedUpTo: 600 });
   for (const sample of node(1).samples.slice(21, 51)) sample.timedOutCalls = 5;
@@ -55,7 +55,7 @@ test.each([50, 24])('all timeouts after a short outage count, with a node starve
   expect(report?.figures[0]).toMatchObject({ label: 'Clients affected for', value: '30 s' });
 });
 
-test('failures at another time are reported with their own duration', () => {
+test('the post-mortem lists writes that failed apart from the main problem with their own duration', () => {
   suffer([2], { hasQuorum: 0 });
   for (const sample of node(1).samples.slice(36, 40)) sample.failedWrites = 5;
   const timeline = explainIncident(facts).report?.timeline.map(({ text }) => text);
@@ -63,7 +63,7 @@ test('failures at another time are reported with their own duration', () => {
   expect(timeline).not.toContain('The effect on clients ended.');
 });
 
-test('repeated outages keep their total beside longer timeouts', () => {
+test('the post-mortem still gives the total time of repeated outages when requests timed out for longer than that', () => {
   for (const { samples } of facts.nodes)
     for (const outage of [samples.slice(21, 26), samples.slice(41, 45)])
       for (const sample of outage)
@@ -79,14 +79,14 @@ test.each([
   ['is idle', {}, 'Writes through node-2 stopped'],
   ['cannot commit', { undecidedSlots: 1 }, 'Writes stopped'],
   ['is not elected', { believedLeader: 0 }, 'Writes stopped'],
-])('the effect when the only writer waits for a follower depends on the leader, which %s', (_, leader, text) => {
+])("if the only writer's follower stalls, the reported outage depends on the leader, which %s", (_, leader, text) => {
   suffer([1, 2, 3], { decidedUpTo: 600, writes: 0 });
   suffer([2], { pendingRequests: 1, longestSyncMs: 1500 });
   suffer([1], leader);
   expect(explainIncident(facts).report?.effect).toBe(text);
 });
 
-test('the cause of a repeated outage is counted each time', () => {
+test('the post-mortem counts each occurrence of the cause of a repeated outage', () => {
   for (const second of [20, 29, 38]) Object.assign(node(2).samples[second] ?? {}, { longestPauseMs: 4000 });
   for (const sample of node(2).samples.slice(19, 22)) sample.hasQuorum = 0;
   expect(explainIncident(facts).causes[0]?.text).toContain('(and 2 more like it)');
@@ -99,7 +99,7 @@ function losePower(): void {
   for (const slot of [2, 3]) for (const sample of node(slot).samples.slice(21, 24)) sample.writes = 0;
 }
 
-test('clients that move to other nodes are affected only until then, and the time without redundancy is separate', () => {
+test('the post-mortem counts clients of a dead node as affected only until they move to other nodes, and reports the time without redundancy separately', () => {
   losePower();
   for (const incident of [undefined, { fromUnixMs: at(20), toUnixMs: at(30) }]) {
     const { report } = explainIncident(facts, 'UTC', incident);
@@ -112,7 +112,7 @@ test('clients that move to other nodes are affected only until then, and the tim
   }
 });
 
-test('a cut-off node without clients has no effect on clients', () => {
+test('the post-mortem reports no effect on clients for a partitioned node that had none', () => {
   for (const sample of node(2).samples) sample.writes = 0;
   suffer([2], { hasQuorum: 0 });
   expect(explainIncident(facts).effect).toBeNull();
@@ -149,7 +149,7 @@ test.each([
   [18, 2],
   [26, 4],
   [37, 2],
-])('a long slowdown is the main effect, also with a stop at second %i for %i s', (second, seconds) => {
+])('a post-mortem leads with a long slowdown, though writes stop at second %i for %i s', (second, seconds) => {
   slowDown();
   stopWrites(second, seconds);
   for (const incident of [undefined, { fromUnixMs: at(16), toUnixMs: at(40) }])
@@ -160,7 +160,7 @@ test.each([
     });
 });
 
-test('a longer stop is the main effect, and clients are also affected during the slowdown around it', () => {
+test('the post-mortem leads with a longer stop of writes, and also counts the slowdown around it as time in which clients were affected', () => {
   slowDown();
   stopWrites(24, 8);
   expect(summary()).toEqual({
@@ -190,13 +190,13 @@ test.each<[string, () => void]>([
   });
 });
 
-test('a killed node whose clients did not move is the effect, and not a few slow commits meanwhile', () => {
+test('the post-mortem leads with stopped writes through a killed node whose clients did not move, not with a few slow commits meanwhile', () => {
   end(3, 'killed');
   suffer([1], { commitP99Ms: 211 });
   expect(effect()).toBe('Writes through node-3 stopped for 10 s from 14:02:20.');
 });
 
-test('an outage names the leader from before it, also if no record names one at its start', () => {
+test('the post-mortem of an outage names the leader from before it, even if no node recorded a leader at its start', () => {
   for (const slot of [1, 2]) end(slot, 'killed');
   suffer([3], { hasQuorum: 0, believedLeader: 0, writes: 0, decidedUpTo: 600 });
   for (const { samples } of facts.nodes)
@@ -209,7 +209,7 @@ test('an outage names the leader from before it, also if no record names one at 
   expect(explainIncident(facts).sentence).not.toContain('leader');
 });
 
-test('the period of a closed incident has the duration of that incident, as its bundle shows it', () => {
+test('the post-mortem of a period around a closed incident says that clients were affected for as long as that incident lasted', () => {
   stopWrites(20, 10);
   facts.incidents = [{ clusterId: facts.clusterId, beganAtUnixMs: at(22), endedAtUnixMs: at(30) }];
   expect(summary().affectedMs).toBe(8000);

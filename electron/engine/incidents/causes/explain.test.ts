@@ -8,13 +8,13 @@ import { causeRules } from './registry.ts';
 
 beforeEach(calmDown);
 
-test('a healthy period rules every cause out', () => {
+test('the post-mortem of a healthy period rules out every possible cause', () => {
   const { verdict, ruledOut, notKnown } = explainIncident(facts);
   expect([verdict, notKnown]).toEqual(['quiet', []]);
   expect(ruledOut.map(({ cause }) => cause)).toEqual([...causeRules.keys()]);
 });
 
-test('a ruled-out cause quotes the measured figures, also on a busy host', () => {
+test('the post-mortem quotes the measured figures for a cause that it rules out, also on a busy host', () => {
   for (const { samples } of facts.nodes)
     for (const sample of samples) Object.assign(sample, { longestPauseMs: 9, cpuWaitMs: 100 });
   const texts = explainIncident(facts)
@@ -44,7 +44,7 @@ test('the post-mortem blames the slow disk, not the leader that waited for it', 
   );
 });
 
-test("a drill's author is named for the node that its fault killed and for its failover, but no other node", () => {
+test('the post-mortem names the person who ran a failure drill for the node that the drill killed and its failover, but for no other node', () => {
   end(2, 'killed');
   end(3, 'killed');
   const period = { fromUnixMs: at(10), toUnixMs: at(50) };
@@ -62,7 +62,7 @@ test("a drill's author is named for the node that its fault killed and for its f
   );
 });
 
-test('the period of an incident is explained by that incident, not by something worse in its margin', () => {
+test('the post-mortem of an incident explains that incident, not something worse just before or after it', () => {
   end(2, 'killed');
   end(3, 'killed');
   suffer([1], { decidedUpTo: 600 });
@@ -81,7 +81,7 @@ test('the period of an incident is explained by that incident, not by something 
   );
 });
 
-test('of several faults, the one that was active during the problem is named first, not the longest', () => {
+test('of several injected faults, the post-mortem names first the one that was active during the problem, not the longest', () => {
   suffer([1], { commitP99Ms: 800 });
   facts.faults = [
     { faultId: 'f-00000001', kind: 'command', nodeIds: [], title: 'long', fromUnixMs: at(1), toUnixMs: at(21) },
@@ -92,27 +92,27 @@ test('of several faults, the one that was active during the problem is named fir
   );
 });
 
-test('the evidence of a repeated cause says when it was repeated', () => {
+test("the post-mortem's evidence for a cause that occurred repeatedly says when it recurred", () => {
   for (const second of [22, 35]) Object.assign(node(2).samples[second] ?? {}, { longestPauseMs: 1000 });
   expect(explainIncident(facts, 'UTC').causes[0]?.evidence[1]?.text).toMatch(
     /^Also for 1 s from 14:02:34: node-2 paused/,
   );
 });
 
-test('for a slow sync on a fast device, the post-mortem says that only the sync was slow', () => {
+test('for a slow fsync on a fast disk device, the post-mortem says that only the fsync was slow', () => {
   suffer([2], { fsyncP50Ms: 200 });
   expect(explainIncident(facts).sentence).toContain('only the sync');
 });
 
 test.each(['killed', 'failed', 'outOfMemory', 'hostRestarted'] as const)(
-  'the silence of a node that is %s is not blamed on its links',
+  'the post-mortem does not blame the network for the missing heartbeats of a node that is %s',
   (route) => {
     end(2, route);
     expect(named()).toEqual([`${route} 2`]);
   },
 );
 
-test('two killed nodes of three are reported as a lost majority that stopped writes', () => {
+test('the post-mortem reports two killed nodes of three as a lost majority that stopped writes', () => {
   end(2, 'killed');
   end(3, 'killed');
   suffer([1], { hasQuorum: 0, decidedUpTo: 600 });
@@ -120,20 +120,20 @@ test('two killed nodes of three are reported as a lost majority that stopped wri
   expect(explainIncident(facts, 'Asia/Tokyo').effect?.text).toBe('Writes stopped for 10 s from 23:02:20.');
 });
 
-test('writes have stopped if proposals wait, even while reads are answered', () => {
+test('the post-mortem says that writes stopped if proposals stay undecided, even while reads are answered', () => {
   suffer(slots, { decidedUpTo: 600, pendingRequests: 2, reads: 5, longestSyncMs: 4000 });
   suffer([1], { undecidedSlots: 3 });
   expect(explainIncident(facts, 'UTC').effect?.text).toBe('Writes stopped for 9 s from 14:02:21.');
 });
 
-test('a CPU-starved node is the only cause, although it measures slow syncs and round trips', () => {
+test("the post-mortem names a node's CPU starvation as the only cause, although that node measures slow fsyncs and round trips", () => {
   suffer([2], { lateMs: 900, cpuWaitMs: 900, longestPauseMs: 95, fsyncP50Ms: 190, stolenRatio: 0.6 });
   hear(2, () => ({ roundTripMs: 180 }));
   expect(named()).toEqual(['cpuStarved 2']);
   expect(explainIncident(facts).sentence).toContain('the hypervisor took 60 %');
 });
 
-test('a short silence measured by a starved node is not blamed on the link, but a long one is', () => {
+test("the post-mortem blames the network link if a CPU-starved node misses a peer's heartbeats for long, but not if only briefly", () => {
   suffer([2], { lateMs: 900, cpuWaitMs: 900, longestPauseMs: 95 });
   hear(3, (second) => (second < 2 ? nothing(second) : {}), [2]);
   expect(named()).toEqual(['cpuStarved 2']);
@@ -141,7 +141,7 @@ test('a short silence measured by a starved node is not blamed on the link, but 
   expect(named().join()).toContain('linkCut');
 });
 
-test('a long silence at a starved node that keeps stalling is not reported as a cut, nor is a cut ruled out', () => {
+test('if a CPU-starved node that keeps stalling misses heartbeats for long, the post-mortem neither reports a cut link nor rules one out', () => {
   suffer([2], { lateMs: 980, cpuWaitMs: 900, longestPauseMs: 600 });
   for (const sender of [1, 3]) hear(sender, nothing, [2]);
   expect(named()).toEqual(['cpuStarved 2']);
@@ -151,7 +151,7 @@ test('a long silence at a starved node that keeps stalling is not reported as a 
   expect(named().join()).toContain('linkCut');
 });
 
-test("a node's pause is detected both after it has ended and while it lasts", () => {
+test('the post-mortem detects a frozen node process both after the freeze has ended and while it lasts', () => {
   hear(1, nothing);
   suffer([1], { spanMs: 10_000, lateMs: 9900, longestPauseMs: 9900, longestSyncMs: 9900 });
   node(1).samples.splice(21, 9);
@@ -160,7 +160,7 @@ test("a node's pause is detected both after it has ended and while it lasts", ()
   expect(named()).toEqual(['paused 1']);
 });
 
-test('one cut link is blamed on both ends, and two cut links on the node that they share', () => {
+test('the post-mortem blames one cut peer link on both its ends, and two cut links on the node that they share', () => {
   hear(2, nothing, [1]);
   expect(named()).toEqual(['linkCut 1 2']);
   expect(explainIncident(facts).sentence).toContain('nothing arrived from node-2 to node-1');
@@ -168,7 +168,7 @@ test('one cut link is blamed on both ends, and two cut links on the node that th
   expect(named()).toEqual(['linkCut 2']);
 });
 
-test('two cuts with one good second between them are reported as cuts, not as packet loss', () => {
+test('the post-mortem reports a link that is cut twice, with one good second between, as cut and not as losing packets', () => {
   const cut = (second: number) => ({ ...nothing(second), lostHeartbeats: second === 3 ? 80 : 0 });
   hear(3, (second) => (second === 4 || second === 9 ? {} : cut(second % 5)));
   expect(named()).toEqual(['linkCut 3']);
@@ -178,12 +178,12 @@ test.each([
   ['linkLossy 3', { lostHeartbeats: 5 }],
   ['linkSlow 3', { roundTripMs: 120 }],
   ['diskFull 3', { isDiskFull: 1 }],
-])('%s is found from what the peers measured', (expected, figures) => {
+])('the post-mortem finds the cause %s from what the peers measured', (expected, figures) => {
   hear(3, () => figures);
   expect(named()).toEqual([expected]);
 });
 
-test('load that slows all disks blames no host, and hides no disk that is slower than the others', () => {
+test('if load slows all disks, the post-mortem blames no host, but still names a disk that is slower than the others', () => {
   suffer(slots, { writes: 9000, commitP99Ms: 120, fsyncP50Ms: 40 });
   expect(named()).toEqual(['clientsLoad']);
   suffer([3], { fsyncP50Ms: 400 });
@@ -195,12 +195,12 @@ test.each([
   ['catchUp 2', 'snapshotFetched'],
   ['faultInjected', 'faultInjected'],
   ['clockStepped 2', 'clockStepped'],
-])('%s is found from its event', (expected, kind) => {
+])('the post-mortem finds the cause %s from an event that the node recorded', (expected, kind) => {
   node(2).events.push({ atUnixMs: at(30), kind, text: '', ms: 4000 });
   expect(named()).toEqual([expected]);
 });
 
-test('a step of the clock, or a snapshot at another time, does not explain slow commits', () => {
+test('the post-mortem does not blame slow commits on a jump of the clock, or on a snapshot at another time', () => {
   suffer([1], { commitP99Ms: 800 });
   node(2).events.push(
     { atUnixMs: at(25), kind: 'clockStepped', text: '', ms: 9000 },
@@ -215,13 +215,13 @@ test('a step of the clock, or a snapshot at another time, does not explain slow 
 test.each([
   [100, 'unknown'],
   [7000, 'explained'],
-])('slow commits around a snapshot that took %i ms are %s', (ms, verdict) => {
+])('the post-mortem rates slow commits around a snapshot of %i ms as %s', (ms, verdict) => {
   suffer([1], { commitP99Ms: 800 });
   node(1).events.push({ atUnixMs: at(27), kind: 'snapshotTaken', text: '', ms });
   expect(explainIncident(facts).verdict).toBe(verdict);
 });
 
-test('a node without a flight record makes the verdict unknown, and a period without records rules nothing out', () => {
+test('the post-mortem concludes "unknown" if the recorded metrics of one node are missing, and rules no cause out if all are', () => {
   hear(3, nothing);
   Object.assign(node(3), { samples: [], problem: 'db3 does not answer.' });
   expect(named()).toEqual(['unheard 3']);
@@ -235,7 +235,7 @@ test('a node without a flight record makes the verdict unknown, and a period wit
   });
 });
 
-test('the survivor is not blamed while the records of the silent majority are missing', () => {
+test('the post-mortem does not blame the surviving node while the recorded metrics of the silent majority are missing', () => {
   suffer([1], { lateMs: 600, cpuWaitMs: 700, hasQuorum: 0, writes: 0 });
   for (const slot of [2, 3]) {
     hear(slot, nothing);
@@ -248,7 +248,7 @@ test('the survivor is not blamed while the records of the silent majority are mi
   expect(causes.find(({ cause }) => cause === 'cpuStarved')?.explains).toBe(false);
 });
 
-test('without any record, a known fault is not called harmless', () => {
+test('without recorded metrics from any node, the post-mortem does not call an injected fault harmless', () => {
   for (const one of facts.nodes) Object.assign(one, { samples: [], problem: 'It does not answer.' });
   facts.faults.push({
     faultId: 'f-00000001',
@@ -263,12 +263,12 @@ test('without any record, a known fault is not called harmless', () => {
   );
 });
 
-test('a disk whose syncs take far longer than the waits for a CPU is a separate cause', () => {
+test('the post-mortem lists a slow disk beside CPU starvation if its fsyncs take far longer than the waits for a CPU', () => {
   suffer([2], { lateMs: 600, cpuWaitMs: 700, longestPauseMs: 60, fsyncP50Ms: 1100 });
   expect(named()).toEqual(['slowDisk 2', 'cpuStarved 2']);
 });
 
-test('a period is unknown rather than quiet if a member has since been removed with its flight record', () => {
+test('the post-mortem concludes "unknown", not "nothing unusual", if a member has since been removed along with its recorded metrics', () => {
   facts.nodes.pop();
   expect(explainIncident(facts)).toMatchObject({
     verdict: 'unknown',
@@ -276,7 +276,7 @@ test('a period is unknown rather than quiet if a member has since been removed w
   });
 });
 
-test('a fault that is still active is not reported as lasting into the future', () => {
+test('the post-mortem does not report an injected fault that is still active as lasting into the future', () => {
   facts.faults = [
     { faultId: 'f-00000001', kind: 'command', nodeIds: [], title: 'a partition', fromUnixMs: at(20), toUnixMs: null },
   ];
@@ -328,7 +328,7 @@ describe('when the post-mortem rules causes out,', () => {
     expect(ruledOut()).not.toContain(cause);
   });
 
-  test('coarse samples rule out only what their peaks would show, and give approximate figures', () => {
+  test('low-resolution metrics rule out only what their peak values would show, and are quoted as approximate', () => {
     suffer([1], { commitP99Ms: 900 });
     for (const one of facts.nodes)
       one.samples = one.samples.flatMap((sample, second) => (second % 10 === 0 ? { ...sample, spanMs: 10_000 } : []));
@@ -337,7 +337,7 @@ describe('when the post-mortem rules causes out,', () => {
     expect(explainIncident(facts).report?.figures[1]?.note).toMatch(/^of about \d/);
   });
 
-  test('stalls in a full control group are blamed on memory', () => {
+  test('stalls of a node whose cgroup is at its memory limit are blamed on memory', () => {
     suffer([1], { cgroupMemoryRatio: 1.02, longestPauseMs: 700, lateMs: 800, commitP99Ms: 900 });
     expect(named()).toEqual(['memoryPressure 1']);
   });

@@ -7,7 +7,7 @@ beforeEach(() => {
   Object.assign(node(2), { samples: [], problem: 'It timed out.', isHostReachable: false });
 });
 
-test('late heartbeats locate a slow link without the record of its node', () => {
+test("the post-mortem finds a node's slow link from late heartbeats at its peers, even without that node's own recorded metrics", () => {
   hear(2, (second) => (second % 3 === 0 ? { heartbeats: 2, roundTripMs: 2000 } : nothing(0)));
   suffer([1, 3], { hasQuorum: 0, decidedUpTo: 600, writes: 0 });
   const { report, causes } = explainIncident(facts);
@@ -20,12 +20,12 @@ test('late heartbeats locate a slow link without the record of its node', () => 
   );
 });
 
-test('one late heartbeat after a silence is not a slow link', () => {
+test('the post-mortem does not report a slow link for one late heartbeat after a gap in heartbeats', () => {
   hear(2, (second) => (second === 9 ? { roundTripMs: 9000 } : nothing(second)));
   expect(named()).toEqual(['unheard 2']);
 });
 
-test('with a flight record missing, the report claims no effect on writes, and gives a minimum write rate', () => {
+test("with one node's recorded metrics missing, the post-mortem does not claim an effect on writes, and gives the write rate as a lower bound", () => {
   suffer([3], { lateMs: 900, cpuWaitMs: 900 });
   const { report } = explainIncident(facts);
   expect(report?.title).toBe('node-3 starved of CPU');
@@ -37,7 +37,7 @@ test.each([
   [0, 20, []],
   [5, 900, ['linkSlow 2']],
 ])(
-  'late heartbeats with %i retransmissions per second and round trips of %i ms are %j',
+  'the post-mortem classes late heartbeats with %i TCP retransmissions per second and round trips of %i ms as %j',
   (tcpRetransmits, roundTripMs, causes) => {
     for (const { samples } of facts.nodes) for (const sample of samples) sample.tcpRetransmits = 0;
     hear(2, () => ({ heartbeats: 9, silentMs: 450, roundTripMs }));
@@ -46,14 +46,14 @@ test.each([
   },
 );
 
-test('retransmissions to a dead host are not packet loss', () => {
+test('the post-mortem does not report TCP retransmissions to a dead host as packet loss', () => {
   for (const { samples } of facts.nodes) for (const sample of samples) sample.tcpRetransmits = 0;
   hear(2, nothing);
   suffer([1, 3], { tcpRetransmits: 5 });
   expect(named()).toEqual(['unheard 2']);
 });
 
-test('with a flight record missing, the longest of several outages is reported as a lower bound', () => {
+test("with one node's recorded metrics missing, the post-mortem reports the longest of several outages as a lower bound", () => {
   suffer([3], { hasQuorum: 0 });
   Object.assign(node(3).samples[39] ?? {}, { longestPauseMs: 4000 });
   const figures = explainIncident(facts).report?.figures;
@@ -76,7 +76,7 @@ test.each([
   ['nodeStop', 'stopped'],
   ['nodeRestart', 'stopped'],
   ['nodeKill', 'killed'],
-])('a successful %s explains the silence that follows it', (kind, cause) => {
+])("the post-mortem explains a node's missing heartbeats by an operator's %s just before", (kind, cause) => {
   silenceAfter(kind);
   expect(named()).toEqual([`${cause} 2`]);
   const { verdict, causes } = explainIncident(facts);
@@ -90,12 +90,12 @@ test.each([
   ['was for another node', { nodeId: 'n-00000003' }],
   ['came long before it', { fromUnixMs: at(5), toUnixMs: at(6) }],
   ['came after it began', { fromUnixMs: at(25), toUnixMs: at(26) }],
-])('a stop does not explain a silence if it %s', (_, more) => {
+])('the post-mortem does not explain missing heartbeats by a stop command that %s', (_, more) => {
   silenceAfter('nodeStop', more);
   expect(named()).toEqual(['unheard 2']);
 });
 
-test('a node that was stopped and then replaced is not reported as restarted, but as removed', () => {
+test('the post-mortem reports a node that was stopped and then replaced as removed, not as restarted', () => {
   silenceAfter('nodeStop');
   Object.assign(node(2), { isRemoved: true, leftAtUnixMs: at(32) });
   for (const sample of facts.nodes.flatMap(({ samples }) => samples.slice(31)))
@@ -106,12 +106,12 @@ test('a node that was stopped and then replaced is not reported as restarted, bu
   expect(timeline()?.join()).not.toContain('started again');
 });
 
-test('a node without a record was not down while its peers heard it', () => {
+test('the post-mortem does not report a node without recorded metrics as down while its peers received its heartbeats', () => {
   hear(2, nothing);
   expect(timeline()?.[0]).toContain('3 of 3 nodes were recorded as working or heard by a peer');
 });
 
-test('with a flight record missing, the count of failed requests is a lower bound, and never 0', () => {
+test("with one node's recorded metrics missing, the post-mortem gives the count of failed requests as a lower bound, and never as 0", () => {
   const failed = () => explainIncident(facts).report?.figures.find(({ label }) => label === 'Failed requests')?.value;
   suffer([3], { commitP99Ms: 900 });
   expect(failed()).toBe('none recorded');
@@ -119,7 +119,7 @@ test('with a flight record missing, the count of failed requests is a lower boun
   expect(failed()).toBe('at least 20');
 });
 
-test('the write rate before a problem is a lower bound without the record of a node', () => {
+test("with one node's recorded metrics missing, the post-mortem gives the write rate before a problem as a lower bound", () => {
   suffer([3], { commitP99Ms: 900 });
   expect(explainIncident(facts).report?.figures).toContainEqual({
     label: 'Writes per second',
@@ -128,7 +128,7 @@ test('the write rate before a problem is a lower bound without the record of a n
   });
 });
 
-test('the seconds that a power cut removes from a record do not lower the write rate before it', () => {
+test('the seconds of metrics that a node loses in a power cut do not lower the earlier write rate that the post-mortem reports', () => {
   calmDown();
   for (const slot of [2, 3]) {
     end(slot, 'hostRestarted');
@@ -138,7 +138,7 @@ test('the seconds that a power cut removes from a record do not lower the write 
   expect(explainIncident(facts).report?.figures).toContainEqual(expect.objectContaining({ note: 'before: 30' }));
 });
 
-test.each([15, 40])('two lost hosts are said not to respond, in a period from second %i', (fromSecond) => {
+test.each([15, 40])('a post-mortem from second %i on says that two lost hosts do not respond', (fromSecond) => {
   Object.assign(facts, { fromUnixMs: at(fromSecond), toUnixMs: at(60) });
   Object.assign(node(3), { samples: [], problem: 'It timed out.', isHostReachable: false });
   for (const [second, sample] of node(1).samples.slice(21).entries()) {
@@ -150,7 +150,7 @@ test.each([15, 40])('two lost hosts are said not to respond, in a period from se
   expect(report?.impact?.isLowerBound).toBe(true);
 });
 
-test('without any record, the explanation says that the nodes do not respond', () => {
+test("if no node's recorded metrics can be read, the post-mortem says that the nodes do not respond", () => {
   for (const one of facts.nodes) Object.assign(one, { samples: [], problem: 'It timed out.', isHostReachable: false });
   expect(explainIncident(facts).sentence).toContain('3 nodes do not respond');
 });

@@ -32,7 +32,7 @@ test("the post-mortem's title and duration include a node that is still down", (
 test.each([
   [60, 'another problem continues', '20 s', 'so far; ongoing: conditional writes kept failing'],
   [50, '1 other problem', '20 s', 'in total'],
-])('the title and duration include a client problem that lasts until second %i', (to, ending, value, note) => {
+])("a post-mortem's title and duration cover client trouble until second %i", (to, ending, value, note) => {
   set({ failedComparisons: 5 }, to - 10, to);
   const { report } = between(15, 60);
   expect(report?.title.split('; ')[1]).toBe(ending);
@@ -42,7 +42,7 @@ test.each([
 test.each([
   [70, true],
   [1200, undefined],
-])('a spike of %i ms is judged alike in every period that contains it', (ms, isOrdinary) => {
+])('post-mortems of all periods around an fsync spike of %i ms judge it alike', (ms, isOrdinary) => {
   set({ fsyncP50Ms: ms, commitP99Ms: ms }, 44, 48);
   for (const { causes } of [between(44, 48), between(38, 60), between(5, 60)])
     expect(causes.filter(({ cause }) => cause === 'slowDisk').map((one) => one.isOrdinary)).toEqual([isOrdinary]);

@@ -87,7 +87,7 @@ it('the post-mortem of a partition has figures and a timeline from the first sig
   `);
 });
 
-it('a short lack of CPU during a partition is not listed as a cause', () => {
+it('the post-mortem does not list a short lack of CPU during a network partition as a cause', () => {
   inject({ kind: 'partition' });
   cutOff();
   for (const sample of node(1).samples.slice(24, 27)) Object.assign(sample, { lateMs: 700, cpuWaitMs: 700 });
@@ -102,13 +102,13 @@ it.each<[string, Partial<FaultPeriod>]>([
   ['kind', { kind: 'slowDisk' }],
   ['node', { kind: 'kill', nodeIds: ['n-00000003'] }],
   ['time', { kind: 'kill', fromUnixMs: at(26) }],
-])('a killed node is not attributed to an injected fault of another %s', (_, fault) => {
+])('a post-mortem does not attribute a killed node to an injected fault of another %s', (_, fault) => {
   inject(fault);
   end(2, 'killed');
   expect(named('reasons')).toContain('killed');
 });
 
-it("the report's title names the cause that began with the effect, not a fault injected long before", () => {
+it("the post-mortem's title names the cause that began when clients were affected, not a fault injected long before", () => {
   inject({ kind: 'slowLinks', fromUnixMs: at(1) });
   end(2, 'killed');
   const { title, timeline } = incidentReportIn(explainIncident(facts));
@@ -116,27 +116,27 @@ it("the report's title names the cause that began with the effect, not a fault i
   expect(timeline.length).toBeGreaterThanOrEqual(5);
 });
 
-it('of two injected faults, the report names the one that had an effect', () => {
+it('of two injected faults, the post-mortem names the one that had an effect', () => {
   inject({ kind: 'slowClients', title: 'other', faultId: 'f-00000002', fromUnixMs: at(17), toUnixMs: at(35) });
   inject({ kind: 'slowDisk' });
   suffer(slots, { fsyncP50Ms: 300, longestSyncMs: 320, commitP99Ms: 600 });
   expect(incidentReportIn(explainIncident(facts)).cause).toBe('Injected slow disk');
 });
 
-it('a full disk is not attributed to an injected slow disk', () => {
+it('the post-mortem does not attribute a full disk to an injected slow-disk fault', () => {
   inject({ kind: 'slowDisk', fromUnixMs: at(2) });
   suffer(slots, { isDiskFull: 1, failedWrites: 3 });
   expect(incidentReportIn(explainIncident(facts)).cause).toBe('Full disk on 3 nodes');
 });
 
-it('the report blames frozen nodes, not a slight delay that was injected just before', () => {
+it('the post-mortem blames frozen nodes, not a slight network delay that was injected just before', () => {
   inject({ kind: 'slowLinks', fromUnixMs: at(12), toUnixMs: at(50) });
   for (const slot of [2, 3]) freeze(slot);
   expect(incidentReportIn(explainIncident(facts)).title).toMatch(/^Writes stopped: node-2 and node-3 /);
   expect(named('consequences')).toEqual([]);
 });
 
-it('a freeze is listed as a change even if the flight record begins only seconds before it', () => {
+it("the post-mortem lists a node's freeze among the metrics that changed, even if the recorded metrics begin only seconds before it", () => {
   for (const slot of [2, 3]) freeze(slot);
   // A frozen node records one long sample when it resumes.
   for (const { samples } of [node(2), node(3)]) {
@@ -148,7 +148,7 @@ it('a freeze is listed as a change even if the flight record begins only seconds
   expect(incidentReportIn(explanation).changes?.[0]).toMatchObject({ signal: 'longestPauseMs' });
 });
 
-it('two frozen nodes share one next step and one line of the timeline', () => {
+it('the post-mortem gives two frozen nodes one shared piece of advice and one line of the timeline', () => {
   for (const slot of [2, 3]) freeze(slot);
   const explanation = explainIncident(facts);
   expect(incidentFindingsByRole(explanation).todo).toMatchObject([
@@ -159,7 +159,7 @@ it('two frozen nodes share one next step and one line of the timeline', () => {
   ]);
 });
 
-it('pauses injected on two nodes at once are reported as one fault', () => {
+it('the post-mortem reports process pauses injected on two nodes at once as one fault', () => {
   for (const slot of [2, 3]) {
     inject({ kind: 'pause', faultId: `f-0000000${slot}`, nodeIds: [node(slot).nodeId] });
     freeze(slot);
@@ -170,7 +170,7 @@ it('pauses injected on two nodes at once are reported as one fault', () => {
   ]);
 });
 
-it('the advice for a disk that an earlier fault slowed down first says that the fault caused it', () => {
+it("the post-mortem's advice for a disk that an earlier injected fault slowed down begins by saying that the fault caused it", () => {
   facts.fromUnixMs = at(0);
   inject({ kind: 'slowDisk', fromUnixMs: at(3), toUnixMs: at(9) });
   for (const sample of node(1).samples.slice(3, 9)) Object.assign(sample, { fsyncP50Ms: 300, longestSyncMs: 320 });
@@ -180,7 +180,7 @@ it('the advice for a disk that an earlier fault slowed down first says that the 
   );
 });
 
-it('the number of failed requests is unknown while all nodes were dead', () => {
+it('the post-mortem gives the number of failed requests as unknown while all nodes were dead', () => {
   for (const slot of slots) end(slot, 'killed');
   expect(
     incidentReportIn(explainIncident(facts))
@@ -189,7 +189,7 @@ it('the number of failed requests is unknown while all nodes were dead', () => {
   ).toEqual(['unknown', '10 s', 'none recorded']);
 });
 
-it('the report of a slow disk charts sync latency first, then commit latency and the write rate', () => {
+it('the post-mortem of a slow disk charts fsync latency first, then commit latency and the write rate', () => {
   suffer(slots, { fsyncP50Ms: 300, longestSyncMs: 320, commitP99Ms: 600 });
   const { title, series } = incidentReportIn(explainIncident(facts));
   expect(title).toBe('Commits took up to 600 ms: slow disk on 3 nodes');
@@ -200,7 +200,7 @@ it('the report of a slow disk charts sync latency first, then commit latency and
   ]);
 });
 
-it("the report's title says so if nothing unusual was recorded, or the cause is not known", () => {
+it("the post-mortem's title says so if nothing unusual was recorded, or the cause is not known", () => {
   expect(incidentReportIn(explainIncident(facts))).toMatchObject({
     title: 'Nothing unusual was recorded',
     figures: [],
@@ -210,13 +210,13 @@ it("the report's title says so if nothing unusual was recorded, or the cause is 
   expect(incidentReportIn(explainIncident(facts)).title).toBe('Commits took up to 600 ms: cause not known');
 });
 
-it('every cause has a short name of at most six words', () => {
+it('every cause that a post-mortem can report has a short name of at most six words', () => {
   expect(
     [...causeRules.values()].map(({ brief }) => brief('node-1')).filter((text) => text.split(' ').length > 6),
   ).toEqual([]);
 });
 
-it.each(['UTC', 'Europe/Berlin', 'America/New_York'])('report times in %s parse the same in Tokyo', (timeZone) => {
+it.each(['UTC', 'Europe/Berlin', 'America/New_York'])('post-mortem times in %s parse alike in Tokyo', (timeZone) => {
   cutOff();
   // The clocks in Berlin showed this time twice.
   const explanation = { ...explainIncident(facts, timeZone), fromUnixMs: Date.parse('2025-10-26T00:30Z') };
@@ -261,12 +261,12 @@ it.each([
     [{ kind: 'undoDeletion', prefix: 'config/', client: 'api', sinceUnixMs: at(22) - 1, untilRevision: 900 }],
   ],
   ['', []],
-])('the report offers an undo of a multi-revision deletion under "%s" only if it is bounded', (prefix, remedies) => {
+])('a post-mortem offers to undo a mass deletion under "%s" only if that is a real prefix', (prefix, remedies) => {
   deleteKeys(3000, 812, { toRevision: 900, prefix });
   expect(explainIncident(facts).causes.flatMap((cause) => cause.remedies ?? [])).toMatchObject(remedies);
 });
 
-it('the report names a mass deletion once, at its own time, although the nodes were healthy', () => {
+it('the post-mortem names a mass deletion of keys once, at its own time, although the nodes were healthy', () => {
   deleteKeys(3000, 812);
   const text = '3,000 keys under config/ were deleted in revision 812 by api at 10.0.0.7.';
   expect(incidentReportIn(explainIncident(facts))).toMatchObject({
@@ -283,14 +283,14 @@ it('the report names a mass deletion once, at its own time, although the nodes w
   expect(incidentReportIn(explainIncident(facts)).timeline).toEqual([]);
 });
 
-it("the report's title prefers a mass deletion to a fault that affected no client", () => {
+it("the post-mortem's title names a mass deletion of keys rather than an injected fault that affected no client", () => {
   inject({ kind: 'partition' });
   expect(incidentReportIn(explainIncident(facts)).title).toMatch(/partition/i);
   deleteKeys(3000, 812);
   expect(incidentReportIn(explainIncident(facts)).title).toBe('3,000 keys were deleted');
 });
 
-it('the report of an outage keeps its title, and adds the three largest deletions to the timeline', () => {
+it('the post-mortem of an outage keeps its title when keys were also deleted, and adds the three largest deletions to the timeline', () => {
   inject({ kind: 'partition' });
   cutOff();
   for (const keys of [100, 200, 300, 400]) deleteKeys(keys, keys);
@@ -300,7 +300,7 @@ it('the report of an outage keeps its title, and adds the three largest deletion
   expect(timeline.length).toBeLessThanOrEqual(10);
 });
 
-it('handshakes that clients aborted are not called refused', () => {
+it('the post-mortem does not describe TLS handshakes that clients aborted as refused', () => {
   suffer([1], { commitP99Ms: 900, abortedHandshakes: 2 });
   const { report } = explainIncident(facts);
   expect(report?.figures).toContainEqual({
@@ -316,7 +316,7 @@ it('handshakes that clients aborted are not called refused', () => {
 it.each([
   [0, 'all of these 2 failed at other times'],
   [1, '2 of these 3 failed at other times'],
-])('failures at other times are a part of the count, with %i during the effect', (rejectedCalls, note) => {
+])('a post-mortem says how many failed requests fell outside the outage (%i inside)', (rejectedCalls, note) => {
   suffer([1], { hasQuorum: 0 });
   Object.assign(node(2).samples[25] ?? {}, { rejectedCalls });
   Object.assign(node(2).samples[38] ?? {}, { rejectedCalls: 2 });
@@ -327,7 +327,7 @@ it.each([
   [{ okCalls: 0, timedOutCalls: 2 }, /^Requests failed, but the records do not name/],
   [{ okCalls: 0 }, /^No request was recorded/],
   [{ okCalls: null }, /^It is unknown which clients/],
-])('the report says why it names no affected client for an outage with %j', (calls, note) => {
+])('the post-mortem says why it names no affected client for an outage with %j', (calls, note) => {
   for (const slot of slots) hear(slot, nothing);
   const outage = { hasQuorum: 0, decidedUpTo: 200, writes: 0, ...calls };
   suffer(slots, outage);

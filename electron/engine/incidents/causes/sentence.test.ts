@@ -40,7 +40,7 @@ test('the summary of an outage that is over gives its time and duration only onc
   expect(sentence()).toBe('Writes stopped for 40 s from 14:02:20: node-1 (the leader) and node-2 were frozen.');
 });
 
-test('the post-mortem calls all nodes frozen if their records stop and the console finds them silent', () => {
+test('the post-mortem calls all nodes frozen if their recorded metrics stop and they do not answer the admin console', () => {
   facts.toUnixMs = at(60);
   for (const slot of slots) node(slot).samples.splice(21);
   expect(named()).toEqual([]);
@@ -50,7 +50,7 @@ test('the post-mortem calls all nodes frozen if their records stop and the conso
   );
 });
 
-test('a node is not called frozen for what a peer recorded after it was read, or while it answers', () => {
+test('the post-mortem does not call a node frozen while it answers, or for heartbeats that peers missed only after its metrics were fetched', () => {
   facts.toUnixMs = at(20);
   Object.assign(node(1), { samples: node(1).samples.slice(0, 18), readAtUnixMs: at(20) });
   for (const slot of [2, 3])
@@ -63,7 +63,7 @@ test('a node is not called frozen for what a peer recorded after it was read, or
   expect(named()).toEqual([]);
 });
 
-test('a brief slowdown is not blamed on a fault that came later, or on one that had ended', () => {
+test('the post-mortem does not blame a brief slowdown on an injected fault that came later, or on one that had ended', () => {
   Object.assign(node(1).samples[18] ?? {}, { commitP99Ms: 900 });
   facts.faults = [
     { faultId: 'f-00000001', kind: 'command', nodeIds: [], title: 'later', fromUnixMs: at(19), toUnixMs: at(30) },
@@ -82,7 +82,7 @@ test('a brief slowdown is not blamed on a fault that came later, or on one that 
   expect(sentence()).toMatch(/: an operator injected the fault "timely"; node-1 was the leader\.$/);
 });
 
-test('a fault ends when its nodes record its end, and is reported once however many nodes had it', () => {
+test('in the post-mortem, an injected fault ends when its nodes record its end, and is reported once however many nodes had it', () => {
   const event = (kind: string, second: number) => ({ kind, atUnixMs: at(second), text: '', faultId: 'f-00000001' });
   for (const slot of slots) node(slot).events.push(event('faultInjected', 5), event('faultEnded', 20));
   expect(sentence()).toMatch(
@@ -101,7 +101,7 @@ test('a fault ends when its nodes record its end, and is reported once however m
   expect(explainIncident({ ...facts, fromUnixMs: at(25) }).causes).toEqual([]);
 });
 
-test('a cause that begins after the effect gets its own time, and the start stays unexplained', () => {
+test('the post-mortem dates a cause that began after clients were affected separately, and leaves the start of the problem unexplained', () => {
   for (const sample of node(1).samples.slice(6, 31)) sample.commitP99Ms = 900;
   facts.fromUnixMs = at(0);
   end(3, 'killed');
@@ -109,7 +109,7 @@ test('a cause that begins after the effect gets its own time, and the start stay
   expect(explainIncident(facts).notKnown).toContain('No cause is known for the first 15 s.');
 });
 
-test('nothing is ruled out that a missing record, an unexplained end or an earlier release could hide', () => {
+test('the post-mortem rules out no cause that missing metrics, an unexplained process exit or a node of an earlier release could hide', () => {
   end(2, 'killed');
   expect(ruledOut()).toEqual(expect.arrayContaining(['hostRestarted', 'clientsLoad']));
   expect(ruledOut().filter((cause) => /^(failed|diskFailed|outOf.*|filesUnusable)$/.test(cause))).toEqual([]);
@@ -124,12 +124,12 @@ test.for([
   [20, 20, 'The period is empty: it starts and ends at 14:02:20.'],
   [120, 180, 'The period from 14:04:00 to 14:05:00 has not started yet.'],
   [-120, -60, 'The period from 14:00:00 to 14:01:00 ended before the cluster was created.'],
-] as const)('an empty or impossible period from second %i to %i is reported as such', ([from, to, words]) => {
+] as const)('a post-mortem says that the period from second %i to %i is empty or invalid', ([from, to, words]) => {
   Object.assign(facts, { fromUnixMs: at(from), toUnixMs: at(to), createdAtUnixMs: at(0) });
   expect(explainIncident(facts, 'UTC')).toMatchObject({ verdict: 'unknown', sentence: words, ruledOut: [] });
 });
 
-test("the time before the cluster's creation and the future are not reported as gaps in the records", () => {
+test("the post-mortem does not report the time before the cluster's creation, or the future, as gaps in the recorded metrics", () => {
   Object.assign(facts, { fromUnixMs: at(-600), toUnixMs: at(600), createdAtUnixMs: at(0) });
   expect(explainIncident(facts, 'UTC')).toMatchObject({
     verdict: 'quiet',
@@ -137,7 +137,7 @@ test("the time before the cluster's creation and the future are not reported as 
   });
 });
 
-test('a client that is always refused does not hide an outage', () => {
+test('the post-mortem still reports an outage when one client is refused all the time', () => {
   for (const sample of node(3).samples) sample.deniedCalls = 1;
   end(1, 'killed');
   end(2, 'killed');
@@ -147,7 +147,7 @@ test('a client that is always refused does not hide an outage', () => {
   );
 });
 
-test('if the other records cannot be read, the summary says only that writes through the readable node stopped', () => {
+test("if only one node's recorded metrics can be read, the post-mortem says only that writes through that node stopped", () => {
   freezeTwo();
   for (const slot of [1, 2]) Object.assign(node(slot), { samples: [], problem: 'It does not answer.' });
   expect(sentence()).toMatch(
@@ -155,14 +155,14 @@ test('if the other records cannot be read, the summary says only that writes thr
   );
 });
 
-test('a node that is down is said to stop writes only if it was serving any', () => {
+test('the post-mortem says that writes through a down node stopped only if that node was serving any', () => {
   end(3, 'killed');
   expect(sentence()).toMatch(/^Writes through node-3 stopped for 10 s from 14:02:20: node-3 on db3 was killed/);
   for (const sample of node(3).samples) sample.writes = 0;
   expect(sentence()).toMatch(/^No node recorded slow or failed writes, but node-3 on db3 was killed at 14:02:20/);
 });
 
-test('the summary does not say that the leader waited for nodes that were down one after the other', () => {
+test('the post-mortem does not say that the leader waited for nodes that were down one after the other', () => {
   suffer([1], { commitP99Ms: 400 });
   end(2, 'stopped', { agoMs: 4000 });
   end(3, 'stopped', { agoMs: 4000 });

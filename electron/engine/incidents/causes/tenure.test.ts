@@ -16,13 +16,13 @@ function remove(slot: number, second: number): void {
   Object.assign(node(slot), { samples: [], problem: 'It is gone.', isRemoved: true, leftAtUnixMs: at(second + 20) });
 }
 
-test('a planned removal leaves a period quiet, but rules nothing out', () => {
+test('the post-mortem of a period with a planned member removal finds nothing unusual, but rules no cause out', () => {
   remove(3, 25);
   expect(explainIncident(facts)).toMatchObject({ verdict: 'quiet', causes: [], ruledOut: [] });
   expect(explainIncident({ ...facts, fromUnixMs: at(30) }).notKnown.join()).not.toContain('node-3');
 });
 
-test('a node that fell silent before its removal is named', () => {
+test('the post-mortem names a node whose heartbeats stopped before it was removed from the cluster', () => {
   hear(3, nothing);
   remove(3, 30);
   expect(explainIncident(facts)).toMatchObject({
@@ -31,13 +31,13 @@ test('a node that fell silent before its removal is named', () => {
   });
 });
 
-test('a period with an incident is not quiet without the record of a removed node', () => {
+test('the post-mortem of a period with an incident does not conclude "nothing unusual" when the recorded metrics of a removed node are gone', () => {
   remove(3, 35);
   facts.incidents = [{ clusterId: facts.clusterId, beganAtUnixMs: at(20), endedAtUnixMs: at(30) }];
   expect(explainIncident(facts).verdict).toBe('unknown');
 });
 
-test("the time before a new node's first run is not a gap in its flight record", () => {
+test('the post-mortem does not report the time before a new node first started as a gap in its recorded metrics', () => {
   configure(3, (atUnixMs) => atUnixMs > at(20));
   hear(3, nothing);
   node(3).samples.splice(0, 31);
@@ -45,21 +45,21 @@ test("the time before a new node's first run is not a gap in its flight record",
   expect(explainIncident(facts)).toMatchObject({ verdict: 'quiet', causes: [] });
 });
 
-test('a node without a readable record is not blamed for its silence before it joined', () => {
+test('the post-mortem does not blame a node with unreadable metrics for sending no heartbeats before it joined', () => {
   configure(3, (atUnixMs) => atUnixMs > at(20));
   hear(3, nothing);
   Object.assign(node(3), { samples: [], problem: 'It timed out.', joinedAtUnixMs: at(30) });
   expect(named()).toEqual([]);
 });
 
-test('a member that has not run yet is not taken for a removed one', () => {
+test('the post-mortem does not take a member that has not started yet for a removed one', () => {
   configure(3, (atUnixMs) => atUnixMs > at(20) && atUnixMs <= at(30));
   hear(3, nothing);
   facts.nodes.pop();
   expect(explainIncident({ ...facts, toUnixMs: at(30) }).verdict).toBe('quiet');
 });
 
-test('former members do not count towards the majority', () => {
+test('the post-mortem does not count former members towards the majority', () => {
   end(1, 'stopped');
   end(2, 'stopped');
   for (const sample of node(3).samples.slice(20, 31)) Object.assign(sample, { decidedUpTo: 600, writes: 0 });

@@ -21,7 +21,7 @@ const change = (
 const login = { kind: 'login', text: 'ann logged in from 192.0.2.9' } as const;
 const upgrade = { kind: 'package', text: 'the package libc6 2.36 was upgraded' } as const;
 
-test('changes on the affected host shortly before the problem come first and are on the timeline, but are no cause', () => {
+test('the post-mortem lists system changes on the affected host shortly before the problem first and on the timeline, but not as a cause', () => {
   end(2, 'killed');
   const without = explainIncident(facts);
   facts.changes = {
@@ -53,13 +53,13 @@ test('changes on the affected host shortly before the problem come first and are
   expect([explanation.causes, explanation.sentence]).toEqual([without.causes, without.sentence]);
 });
 
-test('a period without a problem lists its changes, and marks none', () => {
+test('the post-mortem of a period without a problem lists the system changes on hosts, and marks none as suspect', () => {
   facts.changes = { found: [change(16, 'db1', upgrade)], unread: [] };
   const { whatChanged, timeline } = incidentReportIn(explainIncident(facts));
   expect([whatChanged?.changes.map(({ leadMs }) => leadMs), timeline]).toEqual([[undefined], []]);
 });
 
-test('a deleted user is marked if its address fails without a name, and another user is not', () => {
+test("the post-mortem marks a user's deletion as suspect if requests from that user's address then fail anonymously, but not another user's deletion", () => {
   const author = { address: '192.0.2.9', certificate: 'root', user: null };
   const deleted = (user: string) =>
     change(18, null, { kind: 'access', text: `deleted the user ${user}`, author, clients: [user] });

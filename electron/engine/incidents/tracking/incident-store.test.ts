@@ -35,7 +35,7 @@ const growth: TrackedSymptom = {
   told: 'nothing',
 };
 
-test('a growth incident is read back unchanged, also as earlier releases stored it', () => {
+test('an incident about database growth is read back unchanged from disk, also in the format of earlier releases', () => {
   const store = openStore();
   const incidents = new IncidentStore(store);
   incidents.change((log) => log.put(growth));

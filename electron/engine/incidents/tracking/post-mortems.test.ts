@@ -66,7 +66,7 @@ afterEach(async () => {
 const cause = async () => (await saver.get(1))?.explanation.report?.cause;
 const loseRecords = () => facts.nodes.forEach(({ samples }) => samples.splice(0));
 
-test("a stored post-mortem outlasts the flight records, with its charts and in the reader's time zone", async () => {
+test("a stored post-mortem stays readable after the nodes' recorded metrics are gone, with its charts and in the reader's time zone", async () => {
   await saver.saveDue();
   await deps.background.stop();
   loseRecords();
@@ -77,7 +77,7 @@ test("a stored post-mortem outlasts the flight records, with its charts and in t
   expect(history.series['n-00000002/fsyncP99Ms']).toContain(1950);
 });
 
-test('a stored post-mortem is updated when a missing flight record arrives', async () => {
+test("a stored post-mortem is updated when a node's missing recorded metrics become available", async () => {
   unreachable = node(2).hostId;
   expect(await cause()).toBe('Not known');
   unreachable = '';
@@ -86,7 +86,7 @@ test('a stored post-mortem is updated when a missing flight record arrives', asy
   expect(await cause()).toBe('Slow disk on node-2');
 });
 
-test('a stored post-mortem is not replaced by one that is based on fewer flight records', async () => {
+test('a stored post-mortem is not replaced by one that is based on the recorded metrics of fewer nodes', async () => {
   now = at(35);
   await saver.saveDue();
   [now, unreachable] = [at(9000), node(2).hostId];
@@ -148,7 +148,7 @@ test.each([
   ['starts within the incident', 25, removeNode3],
   ['had a node that is now removed', 0, () => Object.assign(node(3), { samples: [], problem: 'It was removed.' })],
   ['is a week without records', -7 * 86_400, loseRecords],
-])('a stored post-mortem explains a period that %s', async (_, from, lose) => {
+])('a stored post-mortem stands in for lost metrics in a period that %s', async (_, from, lose) => {
   freezeMajority();
   await saver.saveDue();
   lose();
@@ -160,7 +160,7 @@ test.each([
   expect(explanation.causes.map((one) => one.cause)).not.toContain('unheard');
 });
 
-test('a stored post-mortem is listed beside a worse problem of the same period', async () => {
+test('the analysis of a period lists the cause from a stored post-mortem beside a worse problem of the same period', async () => {
   freezeMajority();
   await saver.saveDue();
   removeNode3();
@@ -173,7 +173,7 @@ test('a stored post-mortem is listed beside a worse problem of the same period',
   expect(explanation.report?.timeline[0]?.text).toBe('Writes stopped: node-1 and node-3 frozen.');
 });
 
-test('a stored post-mortem does not hide a host that has died since', async () => {
+test('the analysis of a period that uses a stored post-mortem still reports a host that has died since', async () => {
   freezeMajority();
   await saver.saveDue();
   for (const { samples } of facts.nodes)
@@ -194,7 +194,7 @@ test("the title of a period with a stored post-mortem counts the period's other 
   expect(report?.title).toBe('Writes stopped: node-1 and node-3 frozen; 1 other problem');
 });
 
-test('a stored post-mortem is not used for a period with complete records, another period or cluster', async () => {
+test('a stored post-mortem is not reused to explain a period whose recorded metrics are complete, another period or another cluster', async () => {
   await saver.saveDue();
   expect(saver.explainPeriod(facts)).toEqual({ ...explainIncident(facts), keyNames: [] });
   loseRecords();
@@ -224,12 +224,12 @@ test('a post-mortem says why clients were affected for longer than the incident 
   });
 });
 
-test('the incident takes the cause that its post-mortem finds', async () => {
+test('an incident is updated with the cause that its post-mortem finds', async () => {
   await saver.get(1);
   expect(log.symptoms[0]?.causes).toMatchObject([{ name: 'slowDisk', nodes: ['node-2'], isFromRecords: true }]);
 });
 
-test('a stored post-mortem that found nothing unusual is shown with what its incident saw', async () => {
+test("a stored post-mortem that found nothing unusual is shown with its incident's own description, and the cause as unknown", async () => {
   calmDown();
   await saver.saveDue();
   const { explanation: stored } = deps.store.getDocument('postMortem', '1', postMortemSchema)!;
@@ -253,7 +253,7 @@ function track(symptom: Partial<TrackedSymptom>): IncidentLog {
   return kept;
 }
 
-test('an outage that the console noticed late takes its times from the records, and keeps its cause', async () => {
+test("an outage that the admin console noticed late takes its start and end from the nodes' recorded metrics, and keeps its cause", async () => {
   freezeMajority({ beganAtUnixMs: at(23), endedAtUnixMs: at(31) });
   const kept = track({ condition: 'noQuorum' });
   const { effect } = (await saver.get(1))!.explanation;
@@ -261,7 +261,7 @@ test('an outage that the console noticed late takes its times from the records, 
   expect(kept.incidents).toMatchObject([{ beganAtUnixMs: at(20), endedAtUnixMs: at(30), cause: { name: 'paused' } }]);
 });
 
-test('an incident whose status blamed one frozen node gets the other from its post-mortem', async () => {
+test('an incident that named one frozen node from the live status also names the second one that its post-mortem finds', async () => {
   freezeMajority();
   const kept = track({ causes: [{ name: 'paused', nodes: ['node-1'], fromUnixMs: at(21), toUnixMs: at(30) }] });
   await saver.get(1);
@@ -284,7 +284,7 @@ test.each<[string, Partial<TrackedSymptom>, () => void]>([
     { kind: 'host', condition: 'hostBad' },
     () => suffer([1], { deniedCalls: 5 }),
   ],
-])('neither an incident nor its post-mortem takes a foreign cause: %s', async (_, symptom, happen) => {
+])('neither an incident nor its post-mortem adopts an unrelated cause: %s', async (_, symptom, happen) => {
   calmDown();
   facts.fromUnixMs = at(1);
   happen();

@@ -4,7 +4,7 @@ import { IncidentSearchProgress } from './search-progress.ts';
 
 const DAY_MS = 86_400_000;
 
-test('the period that 0.4.0 may have skipped in its incident search is pending until it has been searched', () => {
+test('a period that release 0.4.0 may have skipped when it searched for past incidents stays queued until it has been searched', () => {
   const store = storeWithCluster(() => 0);
   const { clusterId = '', createdAtUnixMs: fromUnixMs = 0 } = store.listClusters()[0] ?? {};
   const progress = new IncidentSearchProgress(store, clusterId);

@@ -39,7 +39,7 @@ describe('the list of key changes', () => {
     expect((await lines('config/db'))[0]).toEqual(['deleted 4,500 keys', 'config/db/…', 'cleaner at 10.0.0.7']);
   });
 
-  it('shortens a common key prefix at a UTF-8 character boundary', async () => {
+  it("cuts the common prefix of a revision's keys only at a UTF-8 character boundary", async () => {
     const store = await keyHistory();
     for (const key of ['x/ä', 'x/ö']) store.put(Buffer.from(key).toString('latin1'));
     store.delPrefix('x/');
@@ -67,7 +67,7 @@ describe('the list of key changes', () => {
     });
   });
 
-  it('reports omitted changes without a timestamp only if they may be in the period', async () => {
+  it('warns that it omitted changes without a timestamp only if they may fall in the requested period', async () => {
     const store = await keyHistory({ isRecorded: false });
     store.put('old');
     store.node.recordChanges = true;
@@ -83,7 +83,7 @@ describe('the list of key changes', () => {
     });
   });
 
-  it('ends at the last compaction, before and after the sweep', async () => {
+  it('goes back only to the last compaction, both before and after the compacted revisions are physically removed', async () => {
     const store = await keyHistory();
     for (const key of ['a', 'b']) store.put(key);
     store.compact(store.del('a'));
@@ -95,7 +95,7 @@ describe('the list of key changes', () => {
   });
 });
 
-it('the key activity sums puts and deletes by time bucket, and names the largest deletion', async () => {
+it('the summary of key activity sums puts and deletes by time bucket, and names the largest deletion', async () => {
   const store = await keyHistory();
   for (const key of ['a/1', 'a/2', 'a/3', 'b']) store.put(key);
   store.clock.unixMs = second(25);

@@ -22,7 +22,7 @@ async function leaking(count: number) {
   return { ...store, preview, revoke, left: () => Array.from(store.node.machine.leases.all(), ({ id }) => id) };
 }
 
-it('revoking leases by client matches whole names only, and lists every client that matches', async () => {
+it('revoking all leases of a client matches whole client names only, and lists every client that matches', async () => {
   const { preview } = await leaking(2);
   const api = { name: 'api at 10.0.0.7', leases: 2 };
   for (const by of ['api', api.name]) expect((await preview(by)).grantors).toEqual([api]);
@@ -30,14 +30,14 @@ it('revoking leases by client matches whole names only, and lists every client t
   expect((await preview('10.0.0.7')).grantors).toEqual([api, { name: 'api.billing at 10.0.0.7', leases: 1 }]);
 });
 
-it('revoking leases by client finds a user at an address, among users who share a certificate', async () => {
+it('revoking all leases of a client can select one user at one address, among users who share a certificate', async () => {
   const { as, preview } = await leaking(0);
   as('shop', 'apps').grant(1n);
   as('mail', 'apps').grant(2n);
   expect((await preview('shop at 10.0.0.7')).grantors).toEqual([{ name: 'apps as shop at 10.0.0.7', leases: 1 }]);
 });
 
-it('revoking leases by client revokes what the preview showed, and reports the leases that stay', async () => {
+it('revoking all leases of a client revokes those that the preview showed, and reports the leases that stay', async () => {
   const store = await leaking(5000);
   store.put('lock/7', '', 7n);
   store.put('billing', 'v', -1n);
@@ -54,7 +54,7 @@ it('revoking leases by client revokes what the preview showed, and reports the l
   expect(store.audit.at(-1)).toMatchObject({ kind: 'leaseRevoke', why: 'leak', result: 'succeeded', outcome });
 });
 
-it('revoking leases by client accounts for leases that ended after the preview', async () => {
+it('revoking all leases of a client accounts for leases that ended after the preview', async () => {
   const { as, preview, revoke } = await leaking(3);
   const shown = await preview('api');
   as('api').revoke(2n);
@@ -62,7 +62,7 @@ it('revoking leases by client accounts for leases that ended after the preview',
   expect(outcome).toBe('Revoked 2 leases of api. The preview showed 3 leases; the rest no longer exist.');
 });
 
-it('revoking leases by client succeeds even if a lease is renewed before every log entry', async () => {
+it('revoking all leases of a client succeeds even if a lease is renewed before every Paxos log entry', async () => {
   const { node, preview, revoke, left } = await leaking(2);
   const propose = node.propose.bind(node);
   node.propose = (...call) => propose({ kind: 'leaseRenew', request: [1n] }).then(() => propose(...call));
@@ -70,7 +70,7 @@ it('revoking leases by client succeeds even if a lease is renewed before every l
   expect(left()).toEqual([-1n]);
 });
 
-it.each(['after the preview', 'just before the entry'])('bulk revocation spares keys attached %s', async (when) => {
+it.each(['after the preview', 'just before the entry'])('mass lease revocation spares keys added %s', async (when) => {
   const { node, as, put, preview, revoke, left, content, audit } = await leaking(4);
   put('heartbeat', 'old', 1n);
   put('moved', 'v');
@@ -97,7 +97,7 @@ it.each(['after the preview', 'just before the entry'])('bulk revocation spares 
   expect(left()).toEqual([-1n, 4n]);
 });
 
-it.each(['a restore', 'learning a grantor'])('bulk revocation needs a new preview after %s', async (change) => {
+it.each(['a restore', 'learning a grantor'])('mass lease revocation is re-previewed after %s', async (change) => {
   const { node, grant, preview, revoke, left } = await leaking(1);
   node.recordChanges = false;
   grant(2n);
@@ -110,7 +110,7 @@ it.each(['a restore', 'learning a grantor'])('bulk revocation needs a new previe
   expect(left()).toEqual([-1n, 1n, 2n]);
 });
 
-it('revoking leases by client fails if the leader knows fewer grantors than the preview did', async () => {
+it('revoking all leases of a client stops with an error if the leader does not yet know the owner of a lease that the preview showed', async () => {
   const shown = await (await leaking(2)).preview('api');
   const leader = await leaking(1);
   leader.node.recordChanges = false;
@@ -118,7 +118,7 @@ it('revoking leases by client fails if the leader knows fewer grantors than the 
   await expect(leader.revoke(shown)).rejects.toThrow('Revoked 1 of 2 leases. The leader does not know yet');
 });
 
-it('revoking leases by client works while the cluster refuses writes for lack of space', async () => {
+it('revoking all leases of a client works while the cluster refuses writes for lack of space', async () => {
   const { node, grant, preview, revoke, left } = await leaking(2);
   await node.propose({ kind: 'admin', request: { verb: 'alarm activate', alarm: { memberId: '1', type: 1 } } });
   grant(3n);
@@ -126,14 +126,14 @@ it('revoking leases by client works while the cluster refuses writes for lack of
   expect(left()).toEqual([-1n]);
 });
 
-it('revoking leases by client says how far it got when the majority is lost', async () => {
+it('revoking all leases of a client says how far it got when the cluster loses its majority', async () => {
   const { node, preview, revoke, audit } = await leaking(5000);
   const fail = () => Boolean((node.failure = new NodeUnavailableError('timeout', true)));
   await expect(revoke(await preview('api'), fail)).rejects.toThrow('Revoked 4,096 of 5,000 leases.');
   expect(audit.at(-1)).toMatchObject({ result: 'unknown' });
 });
 
-it('revoking leases by client reports a lower bound if the response to a batch was lost', async () => {
+it('revoking all leases of a client reports the number revoked as a lower bound if the response to a batch was lost', async () => {
   const { node, deps, preview, left } = await leaking(5000);
   const nodesFor: typeof deps.nodesFor = async (asked) => ({
     ...(await deps.nodesFor(asked)),
@@ -154,7 +154,7 @@ it('revoking leases by client reports a lower bound if the response to a batch w
   expect(left()).toEqual([-1n]);
 });
 
-it('revoking leases by client does not report that nothing was changed when a later batch fails', async () => {
+it('revoking all leases of a client does not report that nothing was changed when a later batch fails', async () => {
   const { node, preview, revoke, left, audit } = await leaking(5000);
   const revocation = revoke(await preview('api'), () => {
     node.failure = new NodeUnavailableError('noLeader', false);

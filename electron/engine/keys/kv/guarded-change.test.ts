@@ -76,7 +76,7 @@ it('a compare-and-swap that times out unapplied at one node is applied through t
   expect(await compareAndSwap(nodes, { ...seen, value: bytes('after') })).toBe(seen.seenRevision + 1);
 });
 
-it('a compare-and-swap that was applied despite a timeout is found, and not applied twice', async () => {
+it('a compare-and-swap that was applied despite a timeout is recognized as applied, and is not applied twice', async () => {
   losing.meanwhile = apply;
   const written = await seenKey('written');
   expect(await compareAndSwap(nodes, { ...written, value: bytes('after') })).toBe(written.seenRevision + 1);
@@ -85,7 +85,7 @@ it('a compare-and-swap that was applied despite a timeout is found, and not appl
   expect(store.machine.revision).toBe(deleted.seenRevision + 1);
 });
 
-it('a timed-out compare-and-swap is unknown if another client has written since, or no node answers', async () => {
+it('a timed-out compare-and-swap reports an unknown outcome if another client has written since, or no node answers', async () => {
   const seen = await seenKey('overwritten');
   const put = {
     key: seen.key,
@@ -112,7 +112,7 @@ it('a compare-and-swap tries the next node if one has no space', async () => {
   expect(await compareAndSwap(nodes, { ...seen, value: bytes('after') })).toBe(seen.seenRevision + 1);
 });
 
-it('a compare-and-swap is unknown, not refused, if one node timed out before another refused it', async () => {
+it('a compare-and-swap reports an unknown outcome, not a refusal, if one node timed out before another refused it', async () => {
   const seen = await seenKey('refused');
   store.failure = new NodeUnavailableError('noSpace', false);
   const change = () => compareAndSwap(nodes, { ...seen, value: bytes('after') });
@@ -128,7 +128,7 @@ it('a compare-and-swap is unknown, not refused, if one node timed out before ano
   }
 });
 
-it('the error of an unconfirmed write names the cause that the status knows', async () => {
+it('the error for a write with an unknown outcome names the cluster problem that the health status shows', async () => {
   losing.meanwhile = () => Promise.resolve();
   const overload = { text: '3 hosts are short of CPU.', nextStep: '', hostIds: [] };
   const health = () => ({ level: 'ok' as const, headline: 'Ready for writes.', overload });

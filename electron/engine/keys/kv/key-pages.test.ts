@@ -32,7 +32,7 @@ const remove = (key: string) =>
     request: { key: Buffer.from(key), rangeEnd: Buffer.alloc(0), prevKv: false },
   });
 
-it('a page of keys is listed without range requests, and falls back to them after a compaction', async () => {
+it('the key browser lists a page of keys without etcd Range requests, and falls back to them after a compaction', async () => {
   for (let at = 0; at < 1500; at++) await write(`a/${at % 3}/${at}`, '');
   for (const key of ['a', 'a/', 'a/1', 'a/10', 'a/3/gone', 'a/z', 'a0']) await write(key, '');
   for (const end of [[0xff], [0xff, 0x2f, 0xff]]) await write(Buffer.from([0x61, 0x2f, ...end]), '');

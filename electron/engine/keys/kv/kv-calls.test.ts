@@ -72,7 +72,7 @@ describe('the key search', () => {
     expect(await found({ text: 'e' })).toEqual(['kept']);
   });
 
-  it('limits the work for one response, and continues without a gap', async () => {
+  it('limits the work that it does for one response, and the next response continues without skipping keys', async () => {
     for (let at = 0; at < 150; at++) await write(`large/${at + 100}`, Buffer.alloc(512 * 1024));
     await write('z', 'needle');
     const first = await here.kv.find({ ...search, text: 'needle', inValues: true });
@@ -82,7 +82,7 @@ describe('the key search', () => {
   });
 });
 
-it('key sizes are summed by folder, across responses and including folders that are not listed', async () => {
+it('key sizes are summed by prefix folder, across several responses and including folders that are not listed', async () => {
   for (let at = 0; at < 9000; at++) await write(`p/${at + 1000}/k`, 'v');
   await write('p/9999/large', 'x'.repeat(88));
   await write('p/loose', 'abc');
@@ -152,7 +152,7 @@ describe('the history of a key', () => {
     expect(diff.lines.filter(({ kind }) => kind !== 'same').map(({ text }) => text)).toEqual(changed);
   });
 
-  it('shows a change at the end of a line that is too long', async () => {
+  it('shows in a diff a change at the end of a line that is too long to show in full', async () => {
     for (const end of 'ab') await write('k', 'x'.repeat(1500) + end);
     const { lines } = await here.kv.diff({ ...now, key: 'k', from: 2, to: 3 });
     expect(lines.map(({ text }) => text)).toEqual(['a', 'b'].map((end) => `…${'x'.repeat(40)}${end}`));
@@ -292,7 +292,7 @@ describe('importing a key export', () => {
     expect(keys.map((key) => Buffer.from(stored.versions.value(stored.latest(key))).toString())).toEqual(['v', 'v']);
   });
 
-  it('writes nothing that was edited in the file after the preview', async () => {
+  it("writes nothing that was edited in the export file after the import's preview", async () => {
     const file = numbered(2500);
     const planned = await plan(file);
     file.write('w', file.lastIndexOf('v'));
@@ -329,7 +329,7 @@ describe('importing a key export', () => {
   });
 });
 
-describe('the calls for leases and locks', () => {
+describe("the admin console's calls for etcd leases and locks", () => {
   const window = { ...now, text: '', offset: 0, limit: 200 };
   const id = (lease: number) => lease.toString(16).padStart(16, '0');
   beforeEach(async () => {
@@ -381,7 +381,7 @@ describe('the calls for leases and locks', () => {
     await expect(here.leases.revoke(order)).rejects.toMatchObject({ failure: { kind: 'notFound' } });
   });
 
-  it('read from one named node if there is no majority', async () => {
+  it('read from one chosen node if the cluster has no majority', async () => {
     here.node.failure = new NodeUnavailableError('noLeader', false);
     await expect(here.leases.list(window)).rejects.toMatchObject({ failure: { kind: 'noAnswer' } });
     expect((await here.leases.list({ ...window, asKnownBy: 'n-node0001' })).total).toBe(4);

@@ -37,7 +37,7 @@ it.each([
   expect(audit.at(-1)?.outcome).toContain('2 keys');
 });
 
-it("revoking a lease is refused if it gains a key just before the revocation's slot", async () => {
+it("revoking a previewed lease is refused if a key is attached to it just before the revocation's Paxos log entry", async () => {
   const { node, put, preview, keys } = await withLease();
   const revoke = await preview();
   vi.spyOn(node, 'propose').mockImplementationOnce((...call) => {
@@ -48,7 +48,7 @@ it("revoking a lease is refused if it gains a key just before the revocation's s
   expect(keys()).toEqual(['later', 'shown']);
 });
 
-it('revoking a lease is refused if the generation has changed since the preview', async () => {
+it("revoking a lease is refused if the cluster's data has been replaced, as by a restore, since the preview", async () => {
   const { node, preview, keys } = await withLease();
   const revoke = await preview();
   Object.assign(node, { generation: 2 });

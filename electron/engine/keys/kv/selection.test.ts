@@ -21,7 +21,7 @@ async function storeWith(keys: string[]) {
   return { ...store, list, preview, undo, keys: () => Object.keys(store.content()) };
 }
 
-it("an undo by author reverts only that exact author's changes, and lists every author that matches", async () => {
+it("undoing key changes by author reverts only that exact author's changes, and lists every author that matches", async () => {
   const store = await storeWith(['api', 'api.billing', 'API']);
   for (const name of store.keys()) store.as(name).del(name);
   const { authors } = await store.preview({ target: { ...since, by: '10.0.0.7' } });
@@ -35,7 +35,7 @@ it("an undo by author reverts only that exact author's changes, and lists every 
   expect(store.keys()).toEqual(['api']);
 });
 
-it('a key pattern limits the change list and an undo to matching keys, also within one revision', async () => {
+it('a key pattern limits the list of key changes, and their undo, to matching keys, also within one revision', async () => {
   const store = await storeWith(['ns/shop', 'ns/shop2', 'pods/bank/a', 'pods/shop/a']);
   const revision = store.delPrefix('');
   const match = ['*/shop/*', 'ns/shop'];
@@ -44,7 +44,7 @@ it('a key pattern limits the change list and an undo to matching keys, also with
   expect(store.keys()).toEqual(['ns/shop', 'pods/shop/a']);
 });
 
-it("the change list and an undo skip Synod's own test keys unless they are asked for", async () => {
+it('the list of key changes and their undo skip the test keys that Synod itself writes, unless those are asked for', async () => {
   const store = await storeWith(['a', 'synod-app', 'synod-drill/x/1', 'synod-drill/x/2', 'synod/verify/1']);
   const [, own, drill] = ['a', 'synod-app', 'synod-drill/', 'synod/'].map((prefix) => store.delPrefix(prefix));
   expect(await store.list({ onlyDeletions: true })).toMatchObject([{ prefix: 'synod-app' }, { prefix: 'a' }]);

@@ -63,7 +63,7 @@ async function deleted(count: number, options: Parameters<typeof keyHistory>[0] 
   return { store, before, revision: store.delPrefix('c/') };
 }
 
-describe('an undo of one revision', () => {
+describe('undoing the key changes of one revision', () => {
   it('restores 3,000 keys at one revision, keeps a later write, and is in the audit log', async () => {
     const { store, before, revision } = await deleted(3000, { valueBytes: 40 });
     store.put('c/00007', 'later');
@@ -80,7 +80,7 @@ describe('an undo of one revision', () => {
     expect((await preview(store, revision)).plan.total).toBe(0);
   });
 
-  it('restores binary keys and values on a cluster that records no stamps', async () => {
+  it('restores binary keys and values on a cluster that does not record the time and author of changes', async () => {
     const store = await keyHistory({ isRecorded: false });
     for (const key of ['\xff\x00', '\xff\xc3', '\xff\\']) store.put(key, '\x00\xfe');
     const before = store.content();
@@ -113,14 +113,14 @@ describe('an undo of one revision', () => {
       await expect(preview(store, one)).rejects.toMatchObject({ failure: { kind: 'noSuchRevision' } });
   });
 
-  it('is refused if the revision seen by its preview is older than the change', async () => {
+  it('is refused if its preview claims to have seen the store only at a revision before the one to undo', async () => {
     const { store, revision } = await deleted(2);
     expect((await preview(store, revision, { seen: revision })).plan.total).toBe(2);
     const early = preview(store, revision, { seen: revision - 1 });
     await expect(early).rejects.toMatchObject({ failure: { kind: 'badInput' } });
   });
 
-  it('writes the largest values that fit a request, and names the others', async () => {
+  it('restores the largest values that fit in a request, and names the keys whose values do not', async () => {
     const store = await keyHistory({ maxRequestBytes: 2 ** 20 });
     for (const key of ['a', 'b']) store.put(`c/${key}`, 'x'.repeat(2 ** 20 - 70));
     store.put('c/c', 'x'.repeat(2 ** 20 - 69));
@@ -128,7 +128,7 @@ describe('an undo of one revision', () => {
   });
 });
 
-it('an undo to a time reverts the keys under a prefix, but skips a held lock', async () => {
+it('undoing key changes back to a point in time reverts the keys under a prefix, but skips a held etcd lock', async () => {
   const store = await keyHistory();
   for (const key of ['c/changed', 'c/deleted', 'c/back', 'c/untouched', 'other']) store.put(key, 'good');
   store.clock.unixMs += 2000;
@@ -159,7 +159,7 @@ it('an undo to a time reverts the keys under a prefix, but skips a held lock', a
 });
 
 it.each([{ by: 'cleaner' }, { onlyDeletions: true }])(
-  'an undo to a time with %o reverts only the matching changes',
+  'undoing key changes back to a point in time with the filter %o reverts only the matching changes',
   async (pick) => {
     const store = await keyHistory();
     const keys = Array.from({ length: 1200 }, (_, at) => `c/${at}`);
@@ -177,7 +177,7 @@ it.each([{ by: 'cleaner' }, { onlyDeletions: true }])(
   },
 );
 
-describe('an undo of the listed changes', () => {
+describe('undoing the key changes listed for a period', () => {
   const [fromUnixMs, toUnixMs] = [BEGAN_UNIX_MS + 2000, BEGAN_UNIX_MS + 3999];
 
   /** The bad writes are in the first and the last millisecond of the period, and the others just outside it. */
@@ -210,7 +210,7 @@ describe('an undo of the listed changes', () => {
     expect(keysOf(shown)).toEqual({ changes: ['u/a', 'u/first', 'u/last', 'u/later'] });
   });
 
-  it('is refused if the cluster recorded no times at the end of the period', async () => {
+  it('is refused if the cluster did not record timestamps for changes at the end of the period', async () => {
     const store = await badPeriod();
     store.node.recordChanges = false;
     store.put('u/last', 'at an unknown time');
@@ -223,7 +223,7 @@ describe('an undo of the listed changes', () => {
 describe.each([
   ['after the preview', (write: () => unknown) => void write()],
   ['between the check and the transaction', beforeFirstWrite],
-])('during an undo, a concurrent write %s', (_, when) => {
+])("while key changes are being undone, a client's write %s", (_, when) => {
   it('is kept, and so is a key that was created and deleted again', async () => {
     const { store, before, revision } = await deleted(200);
     const { plan } = await preview(store, revision);
@@ -255,7 +255,7 @@ describe.each([
   });
 });
 
-it('an undo skips keys with an active lease, and lists them', async () => {
+it('undoing key changes skips keys with an active lease, and lists them', async () => {
   const store = await keyHistory();
   for (const lease of [1n, 2n, 3n]) store.grant(lease);
   for (const key of ['s/config', 's/taken']) store.put(key, 'good');
@@ -275,13 +275,13 @@ it('an undo skips keys with an active lease, and lists them', async () => {
   expect(store.content()).toEqual({ ...before, 's/config': 'good' });
 });
 
-it('an undo that reaches only followers fails and names the missing leader', async () => {
+it('undoing key changes fails and names the missing leader if only followers can be reached', async () => {
   const { store, revision } = await deleted(2);
   store.node.hasLeader = false;
   await expect(undo(store, revision)).rejects.toThrow('the leader of orders');
 });
 
-describe('an undo of many transactions', () => {
+describe('an undo of key changes that takes many transactions', () => {
   const small = { maxRequestBytes: 65_536, valueBytes: 100 };
 
   it('resumes after an interruption, and can itself be undone although clients wrote in between', async () => {
@@ -311,7 +311,7 @@ describe('an undo of many transactions', () => {
   it.each([
     ['is not its own if it did more', false, (store: Store) => store.delPrefix('c/')],
     ['is not its own if a client made it', true, (store: Store) => store.del('c/new')],
-  ])('concludes that a revision with the same effect %s', async (_, isRecorded, write) => {
+  ])('concludes that a revision which already reverted the key %s', async (_, isRecorded, write) => {
     const store = await keyHistory({ isRecorded });
     store.put('c/old');
     const { plan } = await preview(store, store.put('c/new'));
@@ -319,7 +319,7 @@ describe('an undo of many transactions', () => {
     expect((await run(store, plan)).revisions).toEqual([]);
   });
 
-  it('says how far it got when the history is compacted meanwhile', async () => {
+  it('says how far it got when the key history is compacted meanwhile', async () => {
     const { store, revision } = await deleted(2000, small);
     const compact = () => {
       store.compact(store.node.machine.revision);
@@ -333,7 +333,7 @@ describe('an undo of many transactions', () => {
     });
   });
 
-  it('advises against compaction when the quota is full', async () => {
+  it('advises against compaction when the storage quota is full', async () => {
     const { store, revision } = await deleted(2);
     vi.spyOn(EtcdClient.prototype, 'writeUnchanged').mockRejectedValue(
       new EtcdCallError('refused', 'full', { refusal: 'noSpace' }),
@@ -347,7 +347,7 @@ describe('an undo of many transactions', () => {
     expect(store.audit.at(-1)).toMatchObject({ result: 'failed' });
   });
 
-  it('is unknown if a transaction gets no answer', async () => {
+  it('reports an unknown outcome if a transaction gets no answer', async () => {
     const { store, revision } = await deleted(2);
     beforeFirstWrite(() => (store.node.failure = new NodeUnavailableError('timeout', true)));
     await expect(undo(store, revision)).rejects.toMatchObject({ failure: { kind: 'changeUnknown' } });

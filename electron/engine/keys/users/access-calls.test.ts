@@ -7,7 +7,7 @@ import { type AccessChangeDeps, accessChangeCalls } from './access.ts';
 it.for([
   [DATA_REPLACEMENT_SCOPE.changes, 'is busy with another operation'],
   [NON_DATA_RESOURCES, 'the nodes were asked'],
-] as const)('a user change during an operation that changes %j ends with "%s"', async ([changes, end]) => {
+] as const)('an auth change during a cluster operation on %j ends with "%s"', async ([changes, end]) => {
   const { clusterId } = storedExample;
   const deps = {
     ...fleetContext(),

@@ -83,7 +83,7 @@ it('each kind of permission is read back as it was granted', async () => {
   expect((await state()).roles).toEqual([{ name: 'app', permissions: [] }]);
 });
 
-it('the preview of enabling authentication lists refused clients and its own gaps, and changes nothing', async () => {
+it('the preview of enabling authentication lists the clients that would be refused, warns that the list may be incomplete, and changes nothing', async () => {
   await addUser('writer', [below('app/', 'readwrite')]);
   await addUser('reader', [below('app/', 'read'), below('other/', 'write')]);
   await addUser('idle', []);
@@ -103,7 +103,7 @@ it('the preview of enabling authentication lists refused clients and its own gap
   expect(await state()).toMatchObject({ isEnabled: false, users: { length: 3 } });
 });
 
-it('enabling authentication partly refuses a client whose permission covers only a part of a used prefix', async () => {
+it('the preview of enabling authentication marks a client as partly refused if its permission covers only part of a key prefix that it uses', async () => {
   await addUser('writer', [below('app/x/', 'readwrite')]);
   recent = recentClients([recentClient({ certificate: 'writer' }, { uses: [put] })]);
   expect(await preview(enable)).toMatchObject({
@@ -112,7 +112,7 @@ it('enabling authentication partly refuses a client whose permission covers only
   });
 });
 
-it('a preview names a lost permission once if one used prefix contains the other', async () => {
+it("the preview of enabling authentication names a client's lost permission only once if one key prefix that it uses contains the other", async () => {
   await addUser('writer', [below('', 'read')]);
   recent = recentClients([recentClient({ certificate: 'writer' }, { uses: [put, { ...put, prefix: '' }] })]);
   expect((await preview(enable)).callers).toMatchObject([
@@ -120,7 +120,7 @@ it('a preview names a lost permission once if one used prefix contains the other
   ]);
 });
 
-it('enabling authentication is a lockout if it refuses recent clients, and changes nothing until that is accepted', async () => {
+it('enabling authentication changes nothing if it would lock out recent clients, until the operator accepts that risk', async () => {
   const { risks } = await preview(enable);
   expect(risks).toMatchObject([{ kind: 'lockout' }]);
   await expect(make(enable, undefined, [{ kind: 'outage' }])).rejects.toMatchObject({ failure: { kind: 'notAgreed' } });
@@ -193,7 +193,7 @@ it.each<[string, number, AccessChange, RecentClient[]]>([
     demote,
     [as('admin', { uses: [{ method: 'KV/Compact', prefix: null }] })],
   ],
-])('%s refuses %i clients, and only then needs the lockout accepted', async (_, count, change, clients) => {
+])('%s locks out %i clients, and needs confirmation only if any', async (_, count, change, clients) => {
   const permissions = [below('app/', 'readwrite'), below('app/x/', 'read'), below('feed/', 'read')];
   await make({ kind: 'roleAdd', role: 'app', permissions });
   await make({ kind: 'userAdd', user: 'app', hasPassword: true, roles: ['app'] }, 'a-secret');
@@ -210,7 +210,7 @@ it.each<[string, number, AccessChange, RecentClient[]]>([
   );
 });
 
-it('while not all clients are known, only a change that takes access away is a lockout', async () => {
+it('while the list of clients is incomplete, only a change to users or roles that takes access away gets a lockout warning', async () => {
   await addUser('app', [below('app/', 'read')]);
   await enableAsRoot();
   recent = recentClients([], { isComplete: false });
@@ -220,7 +220,7 @@ it('while not all clients are known, only a change that takes access away is a l
   ).toBeUndefined();
 });
 
-it('turning authentication on is no lockout if all recent clients keep their access', async () => {
+it('enabling authentication gets no lockout warning if all recent clients keep their access', async () => {
   for (const user of ['writer', 'reader', 'idle', 'operator']) await addUser(user, [below('app/', 'readwrite')]);
   expect((await preview(enable)).risks).toBeUndefined();
   await expect(make(enable, undefined, [])).resolves.toBeDefined();
@@ -234,7 +234,7 @@ it.each<AccessChange>([
   { kind: 'roleGrant', role: 'app', permission: below('', 'readwrite') },
   { kind: 'authEnable', hasPassword: true },
   { kind: 'authDisable' },
-])('a console without the CA key is refused $kind, which grants access', async (change) => {
+])('an admin console without the CA key may not run $kind, which grants access', async (change) => {
   await addUser('app', [below('app/', 'read')]);
   const before = await state();
   hasCaKey = false;
@@ -250,7 +250,7 @@ it.each<AccessChange>([
   { kind: 'roleDelete', role: 'app' },
   { kind: 'roleRevoke', role: 'app', scope: { kind: 'prefix', key: 'app/' } },
   enable,
-])('a console without the CA key can run $kind, which only takes access away', async (change) => {
+])('an admin console without the CA key may run $kind, which only takes access away', async (change) => {
   await addUser('app', [below('app/', 'read')]);
   const before = structuredClone(node.machine.admin.auth.content());
   hasCaKey = false;
@@ -258,7 +258,7 @@ it.each<AccessChange>([
   expect(node.machine.admin.auth.content()).not.toEqual(before);
 });
 
-it('a change is refused if it lacks the password that it sets, or has one that it does not set', async () => {
+it('a change to a user is refused if it needs a password and has none, or has one that it does not need', async () => {
   const adding = (hasPassword: boolean) =>
     ({ kind: 'userAdd', user: 'ann', hasPassword, roles: [] }) satisfies AccessChange;
   await expect(make(adding(true))).rejects.toThrow('A password is required');
@@ -298,14 +298,14 @@ it.each<[AccessChange, RegExp]>([
     { kind: 'roleGrant', role: 'app', permission: { right: 'read', scope: { kind: 'range', key: 'b', end: 'b' } } },
     /must end after/,
   ],
-])('the invalid access change %j is refused before its first step', async (change, reason) => {
+])('the invalid change %j to users or roles is refused before any step runs', async (change, reason) => {
   await addUser('app', [below('app/', 'read')]);
   const before = await state();
   await expect(make(change, passwordFor(change))).rejects.toThrow(reason);
   expect(await state()).toEqual(before);
 });
 
-it('a step without a response is read back, and a lost step fails with the steps that were done', async () => {
+it('a change to users or roles checks whether a timed-out step was applied, and otherwise fails with a list of the steps that were done', async () => {
   const propose = node.propose.bind(node);
   const timeout = new NodeUnavailableError('timeout', true);
   vi.spyOn(node, 'propose')
@@ -320,7 +320,7 @@ it('a step without a response is read back, and a lost step fails with the steps
   expect((await make(enable)).outcome).toBe('Done: Grant the user root the role root. Turn authentication on.');
 });
 
-it('if a user is added but granting its role times out, the error names the cause that the status knows', async () => {
+it('if a user is added but granting its role times out, the error names the cluster problem that the health status shows', async () => {
   const overload = { text: '3 hosts are short of CPU.', nextStep: '', hostIds: [] };
   const health = () => ({ level: 'ok' as const, headline: 'Ready for writes.', overload });
   const { nodesFor } = access;
@@ -348,6 +348,6 @@ it.each<[AccessChange, RegExp]>([
     { kind: 'roleGrant', role: 'app', permission: { right: 'read', scope: { kind: 'key', key: 'app/' } } },
     /^This matches a single key/,
   ],
-])('a preview warns of a change that will not do what was meant (%#)', async (change, warning) => {
+])('a preview warns of a user or role change that misses its purpose (%#)', async (change, warning) => {
   expect((await preview(change)).warnings.join('\n')).toMatch(warning);
 });

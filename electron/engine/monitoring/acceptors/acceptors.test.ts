@@ -63,7 +63,7 @@ function acceptors(silentForMs: number): AcceptorsDeps {
   };
 }
 
-test('the slots of an acceptor that hangs are unknown after the 3 s timeout, with the reason', async () => {
+test("the Paxos slot view shows a hanging acceptor's slots as unknown after the 3 s timeout, with the reason", async () => {
   const asked = fetchSlotRows(acceptors(800), { clusterId: 'c-test0001', fromSlot: 8, count: 3 });
   await vi.advanceTimersByTimeAsync(3000);
   const { acceptors: reported, rows } = await asked;
@@ -80,13 +80,13 @@ test('the slots of an acceptor that hangs are unknown after the 3 s timeout, wit
   expect(rows.map(({ judgement }) => judgement.state)).toEqual(['chosen', 'chosen', 'empty']);
 });
 
-test('the newest slots end at the highest of any acceptor, with only a brief wait for one already silent', async () => {
+test('the view of the newest Paxos slots ends at the highest slot of any acceptor, and waits only briefly for one known to be unresponsive', async () => {
   const asked = fetchSlotRows(acceptors(4000), { clusterId: 'c-test0001', fromSlot: null, count: 4 });
   await vi.advanceTimersByTimeAsync(500);
   expect((await asked).rows.map(({ slot }) => slot)).toEqual([6, 7, 8, 9]);
 });
 
-describe('estimateDecisionTime', () => {
+describe('the estimate of when a Paxos slot was decided', () => {
   const nodeIds = ['n-test0001', 'n-test0002'];
   const START = 1_800_000_000_000;
 
@@ -101,7 +101,7 @@ describe('estimateDecisionTime', () => {
     return { query: (question: HistoryQuery) => queryHistory(history, question, START + 3_000_000) };
   }
 
-  test('finds the second of a decision in history that has one-second samples', async () => {
+  test('finds the exact second if the metrics history has one-second samples', async () => {
     const log = historyOf((second) => [100 * second, second < 700 ? null : 100 * second - 30]);
     const at = (slot: number) => estimateDecisionTime(log, { slot, nodeIds, nowUnixMs: START + 3_000_000 });
     expect(await at(123_450)).toEqual({ afterUnixMs: START + 1_234_000, byUnixMs: START + 1_235_000 });

@@ -64,7 +64,7 @@ function listsOf(answer: (hostId: string) => unknown, recordings: NodeRecording[
 const notRunning = () =>
   new AgentError({ kind: 'notRunning', host: 'db3', command: '', message: '', nextStep: '', outcomeUnknown: false });
 
-test("the last minute's traffic sums all nodes whatever their clocks, and names one that is not running", async () => {
+test("the report of the last minute's client traffic sums all nodes whatever their clocks, and names a node that is not running", async () => {
   const lists = listsOf((hostId) => {
     if (hostId === 'h-00000003') throw notRunning();
     return trafficAt(hostId === 'h-00000001' ? 7 : 9e9);
@@ -77,7 +77,7 @@ test("the last minute's traffic sums all nodes whatever their clocks, and names 
   ]);
 });
 
-test("the last minute's traffic report names a node that has restarted within that minute", async () => {
+test("the report of the last minute's client traffic names a node that has restarted within that minute", async () => {
   const spans = [12_000, 56_000, 65_000];
   const report = await fetchClientTraffic(
     listsOf(() => ({ ...trafficAt(NOW), spanMs: spans.shift() })),
@@ -89,14 +89,14 @@ test("the last minute's traffic report names a node that has restarted within th
 test.each([
   ['only failed connections', {}, { aborted: 13 }, '(failed to connect)'],
   ['requests without TLS beside failed connections', { ok: 1 }, { overLimit: 1 }, '–'],
-])('the certificate column is correct for an address with %s', async (_, calls, refusedHandshakes, shown) => {
+])('the client table has the right certificate for an address with %s', async (_, calls, refusedHandshakes, shown) => {
   const usage = { calls, refusedHandshakes, receivedBytes: 0, sentBytes: 0, lastFailure: null };
   const lists = listsOf(() => ({ ...trafficAt(NOW), clients: [{ ...client, certificate: null, ...usage }] }));
   const { rows } = trafficTables(await fetchClientTraffic(lists, { clusterId }), String).clients;
   expect(rows.map((row) => row.slice(0, 2))).toEqual([['10.0.0.7', shown]]);
 });
 
-test("a period's traffic report counts only that period, dates requests, and says what the records lack", async () => {
+test("the client traffic report for a past period counts only that period, gives the times of slow requests, and says which nodes' data is missing", async () => {
   const lists = listsOf(
     () => null,
     [
@@ -115,7 +115,7 @@ test("a period's traffic report counts only that period, dates requests, and say
   ]);
 });
 
-test('prefix sizes come from the next node if one cannot answer, and are unknown if none can', async () => {
+test('the sizes of key prefixes come from the next node if one cannot answer, and are unknown if none can', async () => {
   const sizes = [{ prefix: 'a/', keys: 1, bytes: 9 }];
   const lists = listsOf((hostId) => {
     if (hostId !== 'h-00000002') throw notRunning();
@@ -128,7 +128,7 @@ test('prefix sizes come from the next node if one cannot answer, and are unknown
   });
 });
 
-test('a bundle replaces a key prefix with the same placeholder everywhere', () => {
+test('a redacted diagnostics bundle replaces a key prefix with the same placeholder everywhere', () => {
   const nodes = [recording(0, [trafficAt(1)]), recording(1, [trafficAt(2)])];
   const settings = { heartbeatMs: 50, electionTimeoutMs: 300, acts: [], faults: [] };
   const text = JSON.stringify(redactedFacts({ clusterId, fromUnixMs: 0, toUnixMs: 1, nodes, ...settings }));

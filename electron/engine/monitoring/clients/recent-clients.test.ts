@@ -20,12 +20,12 @@ const needs: ClientNeeds = { spanMs: 60_000, clients: [], isCut: false, certific
 const unread = { nodeId: 'n-1', isWorking: false, needs: null, lastMinute: null, recorded: null, notKnown: [] };
 const of = (changed: Partial<NodeClients>) => recentClientsOf([{ ...unread, ...changed }], NOW);
 
-it('the flight record supplies the clients from before the start of a node, and no later ones', () => {
+it("the list of recent clients uses a node's recorded traffic only for the time before that node last started", () => {
   const recorded = [lists({ atUnixMs: NOW - 70_000, clients: [row('job')] }), lists({ clients: [row('health')] })];
   expect(of({ needs, recorded }).clients.map(({ client }) => client.user)).toEqual(['job']);
 });
 
-it('a node that has only traffic lists gives its served clients and idle watchers, but no refused ones', () => {
+it('from a node that reports only traffic statistics, the list of recent clients takes served clients and idle watchers, but no refused ones', () => {
   const holdings = [{ ...who('watcher'), connections: 1, watches: 1, leases: 0, bufferedBytes: 0 }];
   const lastMinute = lists({ clients: [row('app'), row('refused', { denied: 3 })], holdings });
   expect(of({ lastMinute })).toMatchObject({
@@ -35,13 +35,13 @@ it('a node that has only traffic lists gives its served clients and idle watcher
   });
 });
 
-it('the list of recent clients is incomplete if the traffic lists are full, or if nothing can be read', () => {
+it("the list of recent clients is marked incomplete if a node's traffic statistics hit their size limit, or if nothing can be read", () => {
   const lastMinute = lists({ clients: Array.from({ length: 20 }, (_, at) => row(`user-${at}`)) });
   const found = [of({ lastMinute }), of({}), of({ needs, lastMinute })];
   expect(found.map(({ isComplete }) => isComplete)).toEqual([false, false, true]);
 });
 
-it('a node that cannot be read makes the list of recent clients incomplete only if it works', () => {
+it('a node that cannot be queried makes the list of recent clients incomplete only if that node is working', () => {
   const read = { ...unread, nodeId: 'n-2', isWorking: true, needs };
   const found = [true, false].map((isWorking) => recentClientsOf([{ ...unread, isWorking }, read], NOW));
   expect(found.map(({ isComplete }) => isComplete)).toEqual([false, true]);
@@ -49,11 +49,11 @@ it('a node that cannot be read makes the list of recent clients incomplete only 
 
 const served = { client: who('app'), isConnected: true, hasLoggedIn: true, uses: [], requestBytes: 0, txnOps: 0 };
 
-it("a client's login that a node reports is listed, although no traffic list has it", () => {
+it('the list of recent clients includes a login that a node reports, although no traffic statistics have it', () => {
   expect(of({ needs: { ...needs, clients: [served] } }).clients).toMatchObject([{ hasLoggedIn: true }]);
 });
 
-it("a watcher from before a node's start is assumed to watch any key, until a node lists its watches", () => {
+it("the list of recent clients assumes that a watcher from before a node's start watches any key, until a node lists its watches", () => {
   const holdings = [{ ...who('app'), connections: 1, watches: 1, leases: 0, bufferedBytes: 0 }];
   const recorded = [lists({ atUnixMs: NOW - 70_000, holdings })];
   const watcher = { ...served, uses: [{ method: 'Watch/Watch', prefix: 'app/' }] };
@@ -61,7 +61,7 @@ it("a watcher from before a node's start is assumed to watch any key, until a no
   expect(found.map(({ clients }) => clients[0]?.uses.map(({ prefix }) => prefix))).toEqual([[''], ['app/']]);
 });
 
-it('a client that only renews a lease may need any key, until a node lists its writes', () => {
+it('the list of recent clients assumes that a client that only renews a lease may need any key, until a node lists its writes', () => {
   const renewal = { method: 'Lease/LeaseKeepAlive', prefix: null };
   const found = [[renewal], [renewal, { method: 'Lock/Lock', prefix: 'locks/' }]].map((uses) =>
     of({ needs: { ...needs, clients: [{ ...served, uses }] } }).clients[0]?.uses.map(({ prefix }) => prefix),

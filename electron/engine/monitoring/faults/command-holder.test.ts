@@ -22,7 +22,7 @@ const faultId = 'f-00000001';
 const lease = { faultId, clusterId: 'c-00000001', title: 'it\'s "mine"', ttlMs: 300_000, undo: 'touch undone' };
 const view = newCommandFault(lease, { hostId: 'h-00000001', host: 'admin', isOwn: true }, 0);
 
-it('a custom fault is unknown, not healed, if its deadline has passed or its record on the host is gone', () => {
+it('a fault injected by a custom command is reported as unknown, not healed, if its deadline has passed or its files on the host are gone', () => {
   expect(refreshFaultState(restoredFault(view, 0), 1e9, null).view).toMatchObject({
     state: 'unknown',
     endedAtUnixMs: null,
@@ -30,7 +30,7 @@ it('a custom fault is unknown, not healed, if its deadline has passed or its rec
   expect(withHostState(view, null, 1e9)).toMatchObject({ state: 'unknown', endedAtUnixMs: null });
 });
 
-describe.skipIf(process.platform !== 'linux')("a custom fault's holder process", { timeout: 120_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('the supervisor of a user-scripted fault', { timeout: 120_000 }, () => {
   let home = '';
   beforeEach(() => void (home = mkdtempSync(join(tmpdir(), "sy '"))));
   afterEach(() => rmSync(home, { recursive: true, force: true, maxRetries: 5 }));
@@ -44,7 +44,7 @@ describe.skipIf(process.platform !== 'linux')("a custom fault's holder process",
   const undone = () => eventually(() => poll()?.undoneMsAgo !== null).then(poll);
   const pidIn = (file: string) => eventually(() => Number(readFileSync(join(home, file), 'utf8')) || false);
 
-  it('runs the undo at the deadline without being asked, and can be cleared without a trace', async () => {
+  it('runs the undo command at the deadline without being asked, and can be cleared without a trace', async () => {
     ask(armFaultScript({ ...lease, ttlMs: 200 }, 'true'));
     await appears('undone');
     expect(await undone()).toMatchObject({ title: lease.title, hasExpired: true });
@@ -52,7 +52,7 @@ describe.skipIf(process.platform !== 'linux')("a custom fault's holder process",
     expect(existsSync(join(home, COMMAND_FAULTS_FOLDER))).toBe(false);
   });
 
-  it('runs nothing if the undo cannot be armed', () => {
+  it("does not run the fault's command if the undo command cannot be set up first", () => {
     writeFileSync(join(home, COMMAND_FAULTS_FOLDER), '');
     expect(() => ask(armFaultScript(lease, 'touch ran'))).toThrow(
       expect.objectContaining({ status: FAULT_NOT_ARMED_EXIT_CODE }),
@@ -60,18 +60,18 @@ describe.skipIf(process.platform !== 'linux')("a custom fault's holder process",
     expect(existsSync(join(home, 'ran'))).toBe(false);
   });
 
-  it('undoes a command that fails, and says why it failed', async () => {
+  it("runs the undo command if the fault's command fails, and says why it failed", async () => {
     ask(armFaultScript(lease, 'printf "no\\troute\\n" >&2; exit 7'));
     expect(await undone()).toMatchObject({ run: { code: 7, said: 'no route' }, hasExpired: false });
   });
 
-  it("undoes a command that removes the fault's own directory", async () => {
+  it("runs the undo command even if the fault's command removes the fault's own directory", async () => {
     ask(armFaultScript(lease, `until [ -e go ]; do sleep 0.1; done; mv ${COMMAND_FAULTS_FOLDER} gone`));
     writeFileSync(join(home, 'go'), '');
     expect(await appears('undone')).toBe(true);
   });
 
-  it.each(['SIGTERM', 'SIGKILL'])('ends the command and undoes it after a %s to the holder', async (signal) => {
+  it.each(['SIGTERM', 'SIGKILL'])("ends and undoes the fault's command if it dies of %s", async (signal) => {
     ask(armFaultScript(lease, 'trap "" TERM; echo $$ >pid; exec sleep 200'));
     const pid = await pidIn('pid');
     const group = await pidIn(`${COMMAND_FAULTS_FOLDER}/${faultId}/group`);
@@ -81,7 +81,7 @@ describe.skipIf(process.platform !== 'linux')("a custom fault's holder process",
     await eventually(() => !existsSync(`/proc/${pid}/fd/0`));
   });
 
-  it('stays active while the undo fails, and accepts a corrected undo', async () => {
+  it('keeps the fault active while the undo command fails, and accepts a corrected one', async () => {
     ask(armFaultScript({ ...lease, undo: 'echo busy >&2; false' }, 'true'));
     ask(healFaultScript(faultId));
     const held = await eventually(() => [ask(listFaultsScript)].find((one) => one?.failedUndo && !one.isUndoing));

@@ -45,14 +45,14 @@ function injected() {
   };
 }
 
-it('a late answer from a node does not reopen a fault that has ended', () => {
+it('a delayed status response from a node does not mark an injected fault that has ended as active again', () => {
   const { answer, seconds } = injected();
   answer(54, 54, null);
   answer(50, 58, 1000);
   expect(seconds()).toEqual([0, 54]);
 });
 
-it('a late answer from a node neither ends a fault nor extends it', () => {
+it('a delayed status response from a node neither ends nor extends the recorded period of an injected fault', () => {
   const { answer, seconds } = injected();
   answer(-1, 6, null);
   expect(seconds()).toEqual([0, null]);
@@ -61,7 +61,7 @@ it('a late answer from a node neither ends a fault nor extends it', () => {
   expect(seconds()).toEqual([0, 54]);
 });
 
-it("a fault takes its times from the node's events, and keeps them if a later engine's clock offset differs", () => {
+it("an injected fault takes its start and end from the node's events, and keeps them if the clock offset differs after a console restart", () => {
   const { answer, event, reopen, seconds } = injected();
   answer(60, 60, null);
   event('faultInjected', 2);

@@ -6,7 +6,7 @@ import type { ProbePathState } from '../../../../cluster-node/shared/contract/cl
 import { FleetStore } from '../../state/store/store.ts';
 import { probeOutagesOf, recordProbeOutages } from './broken-paths.ts';
 
-test('a probe path is stored as one outage period for as long as it stays broken', () => {
+test("consecutive failed probes of a node's client port are stored as one outage period", () => {
   const dir = mkdtempSync(join(tmpdir(), 'synod-paths-'));
   const store = new FleetStore({ path: join(dir, 'fleet.db'), clock: () => 0 });
   onTestFinished(() => {

@@ -9,7 +9,7 @@ import { backgroundForTest } from '../../state/operations/background-under-test.
 it.for([
   { roundTripMs: 0, isBlamed: true },
   { roundTripMs: 900, isBlamed: false },
-])('a silent client port is blamed at $roundTripMs ms of SSH delay: $isBlamed', async ({ roundTripMs, isBlamed }) => {
+])('a mute client port counts as down at $roundTripMs ms SSH lag: $isBlamed', async ({ roundTripMs, isBlamed }) => {
   const silent = createServer((socket) => socket.on('error', () => undefined).resume());
   await once(silent.listen(0, '127.0.0.1'), 'listening');
   const { port: clientPort } = silent.address() as AddressInfo;

@@ -60,7 +60,7 @@ async function read({ usesSudo = false } = {}) {
   return { stdout, unread, lines: changes.map(({ atUnixMs, text }) => `${atUnixMs / 1000 - NOON} ${text}`) };
 }
 
-test('sudo commands are listed with their program, and no argument leaves the host', async () => {
+test('the list of changes on a host shows sudo commands by program name, and their arguments never leave the host', async () => {
   journal(`-5 sudo[1]:      ann : TTY=pts/0 ; PWD=/home/ann ; USER=root ; COMMAND=/usr/bin/early
 1 sudo[2]:      ann : TTY=pts/0 ; PWD=/home/ann ; USER=root ; COMMAND=/usr/bin/mysql -phunter2
 2 sudo[3]:      ann : PWD=/home/ann ; USER=root ; ENV=PASS=hunter2 ; COMMAND=/usr/bin/chattr +i /srv/data
@@ -83,7 +83,7 @@ test('sudo commands are listed with their program, and no argument leaves the ho
   expect(stdout).not.toContain('hunter2');
 });
 
-test("Synod's logins and sudo calls are left out, and those of a person with the same login and address are not", async () => {
+test("the list of changes on a host omits Synod's own logins and sudo calls, but not those of a person with the same account and address", async () => {
   journal(`0 sshd[9]: Accepted publickey for ops from 192.0.2.1 port 50001 ssh2: ED25519 SHA256:abc
 1 sshd-session[10]: Accepted publickey for ops from 192.0.2.1 port 50002 ssh2: ED25519 SHA256:abc
 1 1000 synod-console[11]: login from 192.0.2.1 50001 22
@@ -103,7 +103,7 @@ test("Synod's logins and sudo calls are left out, and those of a person with the
   ]);
 });
 
-test("a user's journal entries can neither name another user, nor invent a login or a reboot, nor hide another's login", async () => {
+test('by forging systemd journal entries, a user cannot implicate another user, invent a login or reboot, or hide a login in the list of host changes', async () => {
   journal(`0 sshd[9]: Accepted publickey for ops from 192.0.2.1 port 50001 ssh2
 1 1001 synod-console[10]: login from 192.0.2.1 50001 22
 2 1001 sudo[11]:      ops : PWD=/ ; USER=root ; COMMAND=/usr/bin/rm
@@ -118,7 +118,7 @@ test("a user's journal entries can neither name another user, nor invent a login
   ]);
 });
 
-test('an auth.log that a flood has made too long is named only if a part of the period was cut off', async () => {
+test('the list of changes on a host warns of an overlong auth.log only if a part of the requested period was cut off', async () => {
   const flood = (time: string) => `Mar  1 ${time} db1 sshd[9]: Invalid user ${'x'.repeat(8000)}\n`.repeat(1100);
   log('auth.log', flood('14:10:00'));
   expect((await read()).unread.join()).toContain('Only the last 8 MiB');
@@ -126,13 +126,13 @@ test('an auth.log that a flood has made too long is named only if a part of the 
   expect((await read()).unread.join()).not.toContain('Only the last 8 MiB');
 });
 
-test("the logs are read as the login if sudo's rules allow only certain commands", async () => {
+test("a host's package logs are read as the SSH user, without sudo, if sudo's rules allow only certain commands", async () => {
   program('sudo', '[ "$*" = "-n true" ]');
   log('dpkg.log', '2026-03-01 14:00:05 remove chrony:amd64 4.3-2 <none>');
   expect((await read({ usesSudo: true })).lines).toEqual(['5 the package chrony 4.3-2 was removed']);
 });
 
-test('auth.log and its rotated part supply the time before the journal begins, in both of their formats', async () => {
+test('the list of changes on a host uses auth.log and its rotated file, in both formats, for the time before the systemd journal begins', async () => {
   log('auth.log.1', 'Mar  1 14:00:10 db1 sshd[9]: Accepted password for ann from 2001:db8::7 port 50001 ssh2');
   const sudo = 'sudo:      ann : TTY=pts/0 ; PWD=/ ; USER=root ; COMMAND=/usr/sbin';
   log('auth.log', `2026-03-01T13:00:20.123456+01:00 db1 ${sudo}/nft -f a\nMar  1 14:00:30 db1 ${sudo}/tc qdisc`);
@@ -144,7 +144,7 @@ test('auth.log and its rotated part supply the time before the journal begins, i
   ]);
 });
 
-test('the logs of dpkg, dnf and apk give one change for each run of packages', async () => {
+test('the list of changes on a host has one entry for each batch of packages in the logs of dpkg, dnf and apk', async () => {
   log(
     'dpkg.log',
     `2026-03-01 13:59:00 install early:amd64 <none> 1.0
@@ -174,7 +174,7 @@ test('the logs of dpkg, dnf and apk give one change for each run of packages', a
   ]);
 });
 
-test("sources that cannot be read are named, with the rules that block the cluster except those of Synod's faults", async () => {
+test('the list of changes on a host names unreadable logs, and undated firewall rules that block the cluster unless Synod injected them', async () => {
   program(
     'nft',
     `printf '%s\\n' 'table inet synod_n-aaaaaaaa_f {' ' tcp dport 2380 reject' 'table inet filter {' ' tcp dport 23800 drop' ' tcp dport 2380 drop comment "hunter2"'`,

@@ -42,14 +42,14 @@ it('the seconds without a leader while a cluster is created are not charted as a
   expect(leaders(beliefs)).toBe('00110');
 });
 
-it("a cut-off node's claim of no leader is ignored while the others miss a second, but not if they stay silent", () => {
+it("the leader chart ignores a partitioned node's claim of no leader while the other nodes' samples miss a second, but not if they stay missing", () => {
   expect(leaders(['1.1....', '1.1....', '0000000'])).toBe('1.1..00');
 });
 
 it.each([
   ['unknown while a node without a record is heard', 20, Number.NaN],
   ['that of the other nodes once that node is silent', 0, 12],
-])("the cluster's write rate from flight records is %s", (_, heartbeats, rate) => {
+])("the cluster's write rate, rebuilt from the nodes' recorded metrics, is %s", (_, heartbeats, rate) => {
   const figures = { atUnixMs: 1e6, spanMs: 1000, writes: 12, believedLeader: 1, hasQuorum: 1 };
   const samples = [recordedSampleSchema.parse({ ...figures, peers: [{ memberSlot: 2, heartbeats }] })];
   const node = { nodeId: 'n-00000001', hostId: 'h-00000001', memberSlot: 1, samples, events: [], problem: null };
@@ -64,7 +64,7 @@ it.each([
   ['a cluster without a leader', undefined, 0, 0],
   ['a frozen cluster with a leader', 'replaced', 1, null],
   ['a frozen cluster without a leader', 'replaced', 0, null],
-] as const)('flight records give %s the availability of the live history', (_, freeze, believedLeader, expected) => {
+] as const)('the availability of %s is the same replayed as live', (_, freeze, believedLeader, expected) => {
   const report = { probes: [], servedMsAgo: null, refusal: null, refusesPuts: false, stalledMs: 0, freeze };
   const figures = { atUnixMs: 1e6, spanMs: 1000, believedLeader, hasQuorum: believedLeader, peers: [] };
   const samples = [recordedSampleSchema.parse({ ...figures, ...clientServiceMetrics(report, 1) })];

@@ -15,7 +15,7 @@ const HOUR_MS = 3_600_000;
 const program = join(import.meta.dirname, '../telemetry/store/thread-main.ts');
 const clock = () => NOW + 5 * HOUR_MS;
 
-test('a history gap stays pending until the history file has it, and returns if that file is set aside', async () => {
+test("a gap in the console's metrics history stays queued for backfill until the data is in the history file, and is queued again if that file is set aside", async () => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-gaps-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const store = storeWithCluster(clock);

@@ -22,21 +22,21 @@ function endSecond(way: NodeRunEnd['way'], peerRecordsUpTo: number, events: Node
   return 40 - (withCorrectedEndTimes(nodes, 0)[0]?.events.at(-1)?.lastRun?.agoMs ?? 0) / 1000;
 }
 
-test("a node's run ends when a peer last heard it, not where its flight record breaks off", () => {
+test("a crashed node's process counts as ended when a peer last heard from it, not where its recorded metrics break off", () => {
   expect(endSecond('hostRestarted', 60)).toBe(18.3);
   expect(endSecond('failed', 60)).toBe(18.3);
 });
 
-test('if the peers lost power too, the seconds missing from the unsynced record do not count as downtime', () => {
+test("if the peers lost power too, the last seconds of a node's metrics that were lost unsynced do not count as its downtime", () => {
   expect(endSecond('hostRestarted', 12)).toBe(20);
   expect(endSecond('killed', 5)).toBe(10);
 });
 
-test('the end time of a run is not corrected if the node recorded its exit', () => {
+test("the end time of a node's process is not adjusted from its peers' observations if the node recorded its own exit", () => {
   expect(endSecond('hostRestarted', 5, [{ atUnixMs: 10_000, kind: 'runEnded', text: '' }])).toBe(10);
 });
 
-test('a killed process is known to have existed for as long as a peer found its port open and unread', () => {
+test('a killed node process counts as having existed for as long as a peer found its port open but not being read', () => {
   const began = {
     atUnixMs: 40_000,
     kind: 'runBegan',

@@ -12,7 +12,7 @@ const knowing = (lastAtUnixMs: number | null) => ({ sample: { backups: { lastAtU
 const lastOf = (...members: object[]) =>
   backupsViewOf({ cluster: {}, members } as unknown as ClusterStatus).lastAtUnixMs;
 
-it('the backup status says that there is no backup only if all nodes report', () => {
+it('the backup status says that there is no backup only if all nodes have reported their state', () => {
   expect(lastOf(knowing(null), knowing(null))).toBeNull();
   expect(lastOf(knowing(null), { sample: null })).toBeUndefined();
   expect(lastOf(knowing(5), { sample: null })).toBe(5);
@@ -44,7 +44,7 @@ it("the backup status shows each node's active schedule, and separately the sett
   expect(describeOffHostBackups(backupsViewOf(behind))).toContain('no node sends new backups there');
 });
 
-it('the backup status shows the last applied settings if no node reports', () => {
+it('the backup status shows the last applied backup settings if no node reports its state', () => {
   const changed = { ...hourly, settings: {}, lastApplied: hourly };
   expect(backupsViewOf(statusOf(changed))).toMatchObject({ inEffect: [asWanted], notApplied: { everyMs: null } });
 });
@@ -57,7 +57,7 @@ it("the status warns of a backup directory on a host's own disk until a newer ba
   expect(causes(stayed, { ...asWanted, lastAtUnixMs: 6 })).toEqual([]);
 });
 
-it('the status names every host with the backup directory on its own disk, first as a caution, then a problem', () => {
+it('the cluster status names every host whose backup directory is on its own disk, first as a caution and later as a problem', () => {
   const found = (isLasting: boolean) => ({
     ...asWanted,
     verification: { ownDiskOf: 3, problem: { kind: 'ownDisk', isLasting } },

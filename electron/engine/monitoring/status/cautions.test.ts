@@ -8,7 +8,7 @@ function viewWith(change: Record<number, Change>) {
 }
 const [logout, reboot] = [{ service: { endsAt: 'logout' } }, { service: { endsAt: 'reboot' } }] as const;
 
-it('the status cautions name the nodes that a logout or a reboot would leave down, and the health stays ok', () => {
+it('the cluster status cautions about nodes that would stay down after a logout or a reboot on their host, while the health stays ok', () => {
   const { cautions, health } = viewWith({ 1: reboot, 2: logout, 3: reboot });
   expect(cautions).toMatchObject([
     {
@@ -21,6 +21,6 @@ it('the status cautions name the nodes that a logout or a reboot would leave dow
   expect(health.level).toBe('ok');
 });
 
-it('the status has no cautions if all nodes survive a logout and a reboot', () => {
+it('the cluster status shows no cautions if all nodes survive a logout and a reboot on their hosts', () => {
   expect(viewWith({}).cautions).toBeUndefined();
 });

@@ -20,7 +20,7 @@ it.each([
   ['bufferedBytes', [1], 0],
   ['bufferedBytes', [2, 3], 0],
   ['watches', [1], 1],
-] as const)('for %s at node 1 while the disks %j are slow, %i clients are blamed', (resource, slow, count) => {
+] as const)('for excess %s at node 1 with slow disks on %j, the status blames %i clients', (resource, slow, count) => {
   const serving = {
     ...served,
     largeHolders: [{ ...shop, ...held, excessive: [resource] }],
@@ -31,7 +31,7 @@ it.each([
   expect((healthOf(status).remedies ?? []).filter(({ kind }) => kind === 'limitClient')).toHaveLength(count);
 });
 
-it('the status advises on a full quota even if the cluster has a learner and no quorum', () => {
+it('the cluster status gives advice on a full storage quota even if the cluster has a learner and no quorum', () => {
   const largeHolders = [{ ...shop, ...held, leases: 9e4, excessive: ['leases' as const] }];
   const sample = {
     serving: { ...served, largeHolders },
@@ -65,7 +65,7 @@ it.each<[string, Partial<ClientServiceReport>, number, string]>([
   ['a limit that fails requests', failing(5), 128, 'unlimitClient'],
   ['a block', failing(0), 128, ''],
   ['a blocked API server', { ...failing(0), apiServers: [shop] }, 128, 'unlimitClient'],
-])('the status offers the expected remedies for %s', (_, report, maxConnections, steps) => {
+])('the cluster status offers the expected remedies for %s', (_, report, maxConnections, steps) => {
   const serving = { ...served, ...report };
   const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
   const status = clusterStatusOf({ ...observed, cluster: { ...observed.cluster, settings: { maxConnections } } });
@@ -83,7 +83,7 @@ it.each(['watches', 'bufferedBytes', 'history', 'requests', 'connections'] as co
   },
 );
 
-it('the status does not advise raising a setting further before its pending value is applied', () => {
+it('the cluster status does not advise raising a setting again while an earlier raise is still waiting to be applied', () => {
   const serving = { ...served, ...full };
   const observed = observedExample({ voters: 1, change: { 1: { sample: { serving } } } });
   const lastApplied = { heartbeatMs: 50, electionTimeoutMs: 300, settings: { maxConnections: 3000 } };

@@ -24,7 +24,7 @@ describe("the cluster's health", () => {
     expect(health.remedies?.map(({ kind }) => kind)).toEqual(['readRunbook', 'unwatchPorts']);
   });
 
-  test("is bad if the console's probes fail, but only a warning if the node has just served a client", () => {
+  test("is bad if the admin console's probes of client ports fail, but only a warning if the node has just served a client", () => {
     const consoleProbes = [{ memberSlot: 1, state: 'dropped' as const }];
     const levelAt = (writesPerSecond: number) =>
       clusterView({ ...observedExample({ voters: 1, change: { 1: { writesPerSecond } } }), consoleProbes }).health
@@ -35,7 +35,7 @@ describe("the cluster's health", () => {
   test.each([
     ['followers', { 2: unseen, 3: unseen }],
     ['leader', { 1: unseen, 3: unseen }],
-  ])('believes the peers when the hosts of the %s do not report', (_, change) => {
+  ])("counts nodes as working on their peers' word if hosts of the %s do not respond", (_, change) => {
     const view = clusterView(observedExample({ voters: 3, change }));
     expect(view.health).toMatchObject({
       level: 'warn',
@@ -46,7 +46,7 @@ describe("the cluster's health", () => {
     expect(view.nodes[2]).toMatchObject({ condition: 'unknown', isVouchedFor: true });
   });
 
-  test('says that puts are refused although hosts do not report, unless only a minority is known to refuse', () => {
+  test('says that puts are refused even while some hosts do not respond, unless only a minority of nodes is known to refuse', () => {
     const stateWith = (kind: 'activated' | 'memoryShort', seen: readonly number[]) => {
       const refusing = { sample: { activeAlarms: [{ kind, text: '' }], serving: { ...quiet, refusesPuts: true } } };
       const change = Object.fromEntries(SLOTS.map((slot) => [slot, seen.includes(slot) ? refusing : unseen]));
@@ -57,13 +57,13 @@ describe("the cluster's health", () => {
     expect(stateWith('memoryShort', [1])).toBe('impaired');
   });
 
-  test('does not say that writes have stopped while a silent node answers reads', () => {
+  test('does not say that writes have stopped while a node that sends no status still answers reads', () => {
     const observed = observedExample({ voters: 1, change: { 1: { sample: false, answeredPid: 101 } } });
     expect(clusterView(observed).health.level).toBe('bad');
     expect(clusterView({ ...observed, consoleProbes: [{ memberSlot: 1, state: 'ok' }] }).health.level).toBe('unknown');
   });
 
-  test('warns from 30 days before the first certificate ends, by the word of console or node', () => {
+  test('warns from 30 days before the first certificate expires, whether the admin console or a node reports that date', () => {
     const inDays = (days: number) => NOW + days * 86_400_000;
     const healthAt = (onConsole: number, onNode: number) => {
       const change = { 1: { sample: { certificates: certificatesUntil(inDays(onNode)) } } };

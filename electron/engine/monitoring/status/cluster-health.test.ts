@@ -27,7 +27,7 @@ const chain = [1, 2, 3, 4, 5].flatMap((from) =>
 const stopped: Change = { service: { state: 'stopped', pid: null }, sample: false };
 const lost: Change = { ageMs: 60_000 };
 
-it('the symptom keys match the problem that the health headline describes', () => {
+it("the symptom identifiers used for incident tracking match the problem that the cluster's health headline describes", () => {
   const keysOf = (change: Record<number, Change>) =>
     symptomKeysOf(clusterStatusOf(observedExample({ voters: 3, change })));
   expect(keysOf({ 2: stopped })).toEqual([expect.stringMatching(/^noMargin/)]);
@@ -310,7 +310,7 @@ describe("the cluster's health", () => {
     expect(said).toEqual({ level, headline, detail });
   });
 
-  it('is ready for writes in a chain partition, whichever inner node leads', () => {
+  it('is ready for writes if a partition leaves the nodes linked only in a chain, whichever inner node leads', () => {
     const say = (leader: number, change: Record<number, Change>) => {
       const fault = { ...observedExample({ voters: 3, partition: [[1], [2]] }).faults[0]!, links: chain };
       return healthOf(clusterStatusOf({ ...observedExample({ voters: 5, leader, change }), faults: [fault] }));
@@ -351,7 +351,7 @@ describe("the cluster's health", () => {
     );
   });
 
-  it('is a warning while a fault is active, although all nodes work', () => {
+  it('is a warning while an injected fault is active, although all nodes work', () => {
     const observed = observedExample({ voters: 3 });
     const fault = { ...observedExample({ voters: 3, partition: [[1], [2]] }).faults[0]!, links: isolateMember(3, [2]) };
     expect(healthOf(clusterStatusOf({ ...observed, faults: [fault] }))).toMatchObject({ level: 'warn' });
@@ -371,7 +371,7 @@ it.each(['puts are refused, and this node votes for nothing', 'in other words'])
   },
 );
 
-it('the health names a host that is short of CPU, and keeps the level that scripts see', () => {
+it("the cluster's health names a host that is short of CPU and is displayed as a warning, but its machine-readable level is unchanged", () => {
   const well = healthOf(clusterStatusOf(observedExample({ voters: 3 })));
   expect(well.overload).toBeUndefined();
   expect(healthOf(clusterStatusOf(observedExample({ voters: 3, change: { 2: { isHostBusy: true } } })))).toEqual({

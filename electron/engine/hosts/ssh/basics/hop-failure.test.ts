@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { jumpHostError } from './hop-failure.ts';
 import { SshError } from './ssh-error.ts';
 
-it('if a jump host refuses the login, the advice is OpenSSH for the target host, and not another user', () => {
+it("if a jump host refuses the SSH login, the error advises using the system's OpenSSH for the target host, and not trying another user", () => {
   const atJumpHost = new SshError({
     kind: 'authFailed',
     host: 'bastion',

@@ -32,20 +32,20 @@ describe('the known_hosts check', () => {
     expect(judge('', first)).toBe('unknown');
   });
 
-  it('tells ports apart', () => {
+  it('distinguishes entries for different ports of one host', () => {
     const file = `[db1.example]:2222 ${first.line}\n`;
     expect(judge(file, first, { address: 'db1.example', port: 2222 })).toBe('known');
     expect(judge(file, first)).toBe('unknown');
   });
 
-  it('accepts the key of the bare name on another port, where any other key is unknown, not changed', () => {
+  it('accepts on another port the key listed without a port, and treats any other key there as unknown, not changed', () => {
     const place = { address: 'db1.example', port: 2222 };
     expect(judge(`db1.example ${first.line}\n`, first, place)).toBe('known');
     expect(judge(`db1.example ${first.line}\n`, second, place)).toBe('unknown');
     expect(judge(`db1.example ${first.line}\n@revoked * ${first.line}\n`, first, place)).toBe('revoked');
   });
 
-  it('looks an alias up instead of address and port', () => {
+  it('looks up the HostKeyAlias instead of the address and port', () => {
     const place = { address: '10.0.0.7', port: 2222, hostKeyAlias: 'db1' };
     expect(judge(`db1 ${first.line}\n[10.0.0.7]:2222 ${second.line}`, first, place)).toBe('known');
     expect(judge(`db1 ${first.line}\n[10.0.0.7]:2222 ${second.line}`, second, place)).toBe('changed');
@@ -61,7 +61,7 @@ describe('the known_hosts check', () => {
     expect(judgeHostKey(lines, shown)).toMatchObject({ verdict: 'changed', line: { path: '/user', number: 2 } });
   });
 
-  it('reads hashed names', () => {
+  it('matches hashed host names', () => {
     expect(judge(`${hashed('db1.example')} ${first.line}\n`, first)).toBe('known');
     expect(
       judge(`${hashed('[db1.example]:2222')} ${first.line}\n`, first, { address: 'db1.example', port: 2222 }),
@@ -70,7 +70,7 @@ describe('the known_hosts check', () => {
     expect(judge(`|1|broken ${first.line}\n`, first)).toBe('unknown');
   });
 
-  it('reads patterns and their exceptions', () => {
+  it('matches wildcard host patterns and honors their negations', () => {
     expect(judge(`*.example ${first.line}`, first)).toBe('known');
     expect(judge(`db?.example ${first.line}`, first)).toBe('known');
     expect(judge(`*.example,!db1.example ${first.line}`, first)).toBe('unknown');

@@ -5,13 +5,13 @@ import { OUTPUT_MARKER, streamAfterMarker, outputAfterMarker } from './own-outpu
 
 const greeting = 'Welcome to db1\nno line feed at its end';
 
-it("a command's output excludes what shell startup files print, and is otherwise complete", () => {
+it("an SSH command's output excludes what shell startup files print, and is otherwise complete", () => {
   const own = `one\n${OUTPUT_MARKER}\ntwo`;
   expect(outputAfterMarker(Buffer.from(`${greeting}${OUTPUT_MARKER}\n${own}`)).toString()).toBe(own);
   expect(outputAfterMarker(Buffer.from(greeting)).toString()).toBe(greeting);
 });
 
-it("a command's output stream excludes what shell startup files print, however it is chunked", async () => {
+it("an SSH command's output stream excludes what shell startup files print, however it is chunked", async () => {
   const whole = Buffer.from(`${greeting}${OUTPUT_MARKER}\n{"kind":"hello"}\nmore`);
   for (const bytes of [1, 7, whole.length]) {
     const source = new PassThrough();
@@ -21,7 +21,7 @@ it("a command's output stream excludes what shell startup files print, however i
   }
 });
 
-it("a command's output stream ends if its source is cut off, and closes the source when destroyed", async () => {
+it("an SSH command's filtered output stream ends if the raw stream is cut off, and closes the raw stream when destroyed", async () => {
   const lost = new PassThrough();
   lost.write(`${OUTPUT_MARKER}\nhalf`);
   setImmediate(() => lost.destroy());

@@ -7,7 +7,7 @@ it.each([
   { kbit: 1000, roundTripMs: 200 },
   { kbit: 10_000, roundTripMs: 600 },
   { kbit: 100_000, roundTripMs: 1 },
-])('a paced send fills a $kbit kbit/s, $roundTripMs ms link with a short queue', async ({ kbit, roundTripMs }) => {
+])('an upload fills a $kbit kbit/s, $roundTripMs ms link but queues little', async ({ kbit, roundTripMs }) => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const bytesPerMs = kbit / 8;

@@ -50,7 +50,7 @@ it('an unknown SSH configuration keyword gives a warning, unless IgnoreUnknown n
   expect((await resolveSshSettings('db2', {}, world)).unknownKeywords).toEqual([]);
 });
 
-it("an Include with %n reads the host's file, and then continues in the enclosing Host block", async () => {
+it("an Include with %n in an SSH configuration reads the host's file, and parsing then continues in the enclosing Host block", async () => {
   writeFileSync(join(home, '.ssh/db1.conf'), 'User ops\nHost other\n Port 1\n');
   const world = worldWith('Host db*\n Include %n.conf\n Port 2201\n');
   expect(await resolveSshSettings('db1', {}, world)).toMatchObject({ user: 'ops', port: 2201 });

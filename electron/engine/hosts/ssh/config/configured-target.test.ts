@@ -23,7 +23,7 @@ it.each([
   ['~/.ssh/id_ed25519', '/home/kim/.ssh/id_ed25519'],
   ['~ops/key', '/srv/ops/key'],
   ['/keys/~/key', '/keys/~/key'],
-])('the key path %s expands to the same file for both SSH transports', async (typed, path) => {
+])('the key path %s expands alike for built-in SSH and OpenSSH', async (typed, path) => {
   const target = await targetOf({ auth: { kind: 'key', path: typed }, transport: 'openssh' });
   expect(target.auth).toMatchObject([{ kind: 'key', path }]);
   expect(target.openSsh?.auth).toEqual({ kind: 'key', path });
@@ -35,7 +35,7 @@ it.each([
   ['ssh gate nc %h %p', 1],
   ['ssh -W %h:%p %r@gate', 2],
   ['ssh gw-%h -W %h:%p', 3],
-])('three hosts with two users and the ProxyCommand %s have %i gateways', async (command, count) => {
+])('three hosts with two users behind ProxyCommand %s use %i SSH gateways', async (command, count) => {
   const home = mkdtempSync(join(tmpdir(), 'synod-proxy-'));
   onTestFinished(() => rmSync(home, { recursive: true }));
   const path = join(home, 'config');

@@ -10,7 +10,7 @@ const steps = () =>
     .todo.map(({ nextStep }) => nextStep)
     .join('\n');
 
-test.each([0, 1])('two leaking clients each get their own advice, at %i refusals per second', (overloadedCalls) => {
+test.each([0, 1])('a post-mortem advises on each of two leaking clients, at %i refusals/s', (overloadedCalls) => {
   suffer([2], { overloadedCalls });
   facts.toUnixMs = at(35);
   const held = { address: '10.0.0.7', user: null, connections: 1, watches: 9e4, leases: 9e4, bufferedBytes: 0 };
@@ -25,7 +25,7 @@ test.each([0, 1])('two leaking clients each get their own advice, at %i refusals
   expect(explainIncident(facts).effect !== null).toBe(overloadedCalls > 0);
 });
 
-test('authentication failures and permission denials each get their own advice', () => {
+test('the post-mortem gives separate advice for authentication failures and for permission denials', () => {
   suffer([2], { unauthenticatedCalls: 1, deniedCalls: 1 });
   expect(steps()).toMatch(/password.*\n.*permission/);
 });
@@ -38,7 +38,7 @@ test('the advice for a client with a revoked certificate is to issue a new one',
 test.each([
   [0.9, 'add memory on db2'],
   [0.3, 'raise the quota'],
-])('if the quota falls while %d of the memory is in use, the step is to %s', (memoryUsedRatio, step) => {
+])('if the storage quota shrinks with %d of memory in use, the advice is to %s', (memoryUsedRatio, step) => {
   for (const sample of node(2).samples) sample.quotaBytes = 100e6;
   suffer([2], { isMemoryShort: 1, storeBytes: 17e6, quotaBytes: 16e6, memoryUsedRatio });
   expect(steps()).toContain(step);
@@ -47,12 +47,12 @@ test.each([
 test.each([
   [9000, ['showHost', 'readRunbook']],
   [2000, ['showHost', 'moveNode']],
-])('a disk that has recovered from a sync of %i ms gets the remedies %j', (longestSyncMs, kinds) => {
+])('for a disk that recovered from an fsync of %i ms, the post-mortem offers %j', (longestSyncMs, kinds) => {
   suffer([2], { longestSyncMs, commitP99Ms: 2000 });
   expect(explainIncident(facts).causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(kinds);
 });
 
-test('nodes that are starved of CPU together share one piece of advice', () => {
+test('the post-mortem gives one shared piece of advice for nodes that are starved of CPU together', () => {
   suffer([1, 2, 3], { commitP99Ms: 1500, lateMs: 700, cpuWaitMs: 700, longestPauseMs: 200 });
   expect(steps()).toMatch(/^Raise any CPU limit on node-1, node-2 and node-3 .* on db1, db2 and db3\.$/);
 });

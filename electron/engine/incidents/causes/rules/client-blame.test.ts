@@ -43,7 +43,7 @@ const advised = () =>
     remedies.flatMap(({ kind, client: name, rate = '' }) => (name ? `${kind} ${name} ${rate}`.trim() : [])),
   );
 
-test('refused watches are blamed on the client that holds the others, whose name a bundle hides', () => {
+test('the post-mortem blames refused watches on the client that holds too many watches, and a redacted export hides its name', () => {
   suffer([2], { overloadedCalls: 1 });
   record(
     30,
@@ -59,7 +59,7 @@ test('refused watches are blamed on the client that holds the others, whose name
 test.each([
   [1, []],
   [90, ['limitClient api at 10.0.0.7 1']],
-])('a client that is refused %i times per second gets the advice %j', (rate, expected) => {
+])('for a client that is refused %i times per second, the post-mortem advises %j', (rate, expected) => {
   suffer([2], { overloadedCalls: rate });
   record(30, [sent('api', 'Auth/Authenticate', { calls: { overloaded: rate * 10 } })]);
   expect(advised()).toEqual(expected);
@@ -68,13 +68,13 @@ test.each([
 test.each([
   ['Auth/Authenticate', ['limitClient api at 10.0.0.7 1']],
   ['KV/Put', []],
-])('a client whose %s keeps failing without a valid user gets the advice %j', (method, expected) => {
+])('for a client whose %s keeps failing to authenticate, the post-mortem advises %j', (method, expected) => {
   suffer([2], { unauthenticatedCalls: 90 });
   record(30, [sent('api', method, { calls: { unauthenticated: 900 } })]);
   expect(advised()).toEqual(expected);
 });
 
-test('a flood of lease grants counts as load, and an application at several addresses is named as one client', () => {
+test('the post-mortem counts a flood of lease grants as load, and names an application at several addresses as one client', () => {
   suffer([2], { okCalls: 6883, callP99Ms: 150 });
   record(
     30,
@@ -84,7 +84,7 @@ test('a flood of lease grants counts as load, and an application at several addr
   expect(advised()).toEqual(['limitClient jobs 100']);
 });
 
-test('a client that has always been busy is not blamed for a rise', () => {
+test('the post-mortem does not blame a rise in load on a client that has always been busy', () => {
   suffer([2], { okCalls: 900, commitP99Ms: 150 });
   const steady = sent('steady', 'KV/Range', { calls: { ok: 5000 } });
   record(10, [steady]);
@@ -95,7 +95,7 @@ test('a client that has always been busy is not blamed for a rise', () => {
 test.each([
   [5, 'limitClient writer at 10.0.0.7 1'],
   [5000, 'limitClient leaky at 10.0.0.7 0'],
-])('a flood of events to %i watches gets the advice %s', (watches, expected) => {
+])('for a flood of events to %i watches, the post-mortem advises %s', (watches, expected) => {
   suffer([2], { sentBytes: 40e6, commitP99Ms: 150 });
   const writer = sent('writer', 'KV/Put', { calls: { ok: 100 }, receivedBytes: 400e6 / watches });
   record(30, [writer, sent('leaky', 'Watch/Watch', { sentBytes: 400e6 })], holds({ watches }));
@@ -105,7 +105,7 @@ test.each([
 test.each([
   ['keeps reopening its watches', 400, ['limitClient leaky at 10.0.0.7 4']],
   ['keeps its watches open', 0, []],
-])('a small writer is not blamed for the events of a client that %s', (_, ok, expected) => {
+])('a post-mortem blames no light writer for the watch traffic of a client that %s', (_, ok, expected) => {
   suffer([2], { sentBytes: 80e6, commitP99Ms: 150 });
   const watcher = sent('leaky', 'Watch/Watch', { calls: { ok }, sentBytes: 800e6 });
   record(30, [sent('shop', 'KV/Put', { receivedBytes: 120e3 }), watcher], holds({ watches: 60 }));
@@ -113,7 +113,7 @@ test.each([
   expect(sentence()).toContain('with Watch/Watch');
 });
 
-test('a steady writer is not blamed when many clients start to watch', () => {
+test('the post-mortem does not blame a steady writer for the load when many clients start to watch', () => {
   suffer([2], { sentBytes: 80e6, commitP99Ms: 150 });
   const watchers = ['a', 'b', 'c'].map((name) => sent(name, 'Watch/Watch', { sentBytes: 270e6 }));
   record(10, [sent('shop', 'KV/Put', { receivedBytes: 120e3 })]);
@@ -122,7 +122,7 @@ test('a steady writer is not blamed when many clients start to watch', () => {
   expect(advised()).toEqual([]);
 });
 
-test('leases that fill the quota are named with their holder, not with the last writer', () => {
+test('if leases fill the storage quota, the post-mortem names the client that holds them, not the last writer', () => {
   suffer(slots, { isMemoryShort: 1, leases: 32_000, storeBytes: 17e6 });
   record(20, [sent('tidy', 'KV/Put', { receivedBytes: 1e6 })], holds({ leases: 32_000, excessive: ['leases'] }));
   expect(sentence()).toContain('32,000 leases filled the quota (leaky at 10.0.0.7 held');
@@ -134,7 +134,7 @@ test.each([
   ['KV/Put', 10e6, true],
   ['KV/Put', 0.4e6, false],
   ['KV/Range', 10e6, false],
-])('%s of %i bytes before a full quota is blamed: %s', (method, receivedBytes, isBlamed) => {
+])('a post-mortem blames a full storage quota on a %s of %i bytes: %s', (method, receivedBytes, isBlamed) => {
   suffer(slots, { isMemoryShort: 1, storeBytes: 17e6 });
   record(20, [sent('api', method, { receivedBytes })]);
   expect(sentence().includes('api at')).toBe(isBlamed);
@@ -144,7 +144,7 @@ test.each([
   ['often at the newest revision', { count: 20, revision: 1030 }, 'historyCompacted', 'janitor at 10.0.0.7 0'],
   ['often at an old revision', { count: 20, revision: 700 }, 'requestRefused', 'api at 10.0.0.7 1'],
   ['once', { count: 1, revision: 1030 }, 'requestRefused', 'api at 10.0.0.7 1'],
-])('failing watches get the right cause if another client compacts %s', (_, compacted, cause, limit) => {
+])('a post-mortem finds why watches fail if another client compacts %s', (_, compacted, cause, limit) => {
   for (const [second, sample] of node(2).samples.entries()) sample.revision = 1000 + second;
   suffer([2], { rejectedCalls: 90 });
   record(30, [sent('api', 'Watch/Watch', { calls: { rejected: 900 } })]);
@@ -154,7 +154,7 @@ test.each([
   expect(JSON.stringify(redactedFacts(facts))).not.toContain('janitor');
 });
 
-test('the busiest listed client is not blamed for the load of many unlisted clients', () => {
+test('the post-mortem does not blame the busiest recorded client for the load of many clients too small to be recorded by name', () => {
   suffer([2], { okCalls: 5000, commitP99Ms: 150 });
   record(30, [sent('shop', 'KV/Put', { calls: { ok: 600 } }), sent('agent', 'KV/Put', { calls: { ok: 100 } })]);
   node(2).traffic![0]!.methods = [sent('', 'KV/Put', { calls: { ok: 50_000 } })];
@@ -165,7 +165,7 @@ test('the busiest listed client is not blamed for the load of many unlisted clie
 test.each([
   ['limited', ['limitClient batch at 10.0.0.7 40']],
   ['unavailable', []],
-])('a client that retries %s requests is not blamed for a load', (outcome, expected) => {
+])('the post-mortem does not blame high load on a client that retries %s requests', (outcome, expected) => {
   suffer([2], { okCalls: 400, commitP99Ms: 150 });
   record(30, [
     sent('shop', 'KV/Put', { calls: { [outcome]: 9000 } }),
@@ -177,7 +177,7 @@ test.each([
 test.each([
   ['writes a little more', 120e3, 5000],
   ['has just started', 0, 3],
-])('a writer that %s is not blamed for events that it cannot account for', (_, receivedBytes, watchers) => {
+])('a post-mortem does not blame unrelated watch traffic on a writer that %s', (_, receivedBytes, watchers) => {
   suffer([2], { sentBytes: 80e6, commitP99Ms: 150, watchers });
   const others = ['a', 'b', 'c'].map((name) => sent(name, 'Watch/Watch', { sentBytes: 270e6 }));
   record(10, [sent('shop', 'KV/Put', { receivedBytes })]);
@@ -186,7 +186,7 @@ test.each([
   expect(advised()).toEqual([]);
 });
 
-test('a client with many watches that receives each write once is not blamed for the writer', () => {
+test('the post-mortem blames heavy watch traffic on the writer, not on a client with many watches that receives each write only once', () => {
   suffer([2], { sentBytes: 40e6, commitP99Ms: 150 });
   const writer = sent('writer', 'KV/Put', { calls: { ok: 100 }, receivedBytes: 200e6 });
   record(
@@ -201,7 +201,7 @@ test.each([
   ['KV/Put', ['limitClient scan at 10.0.0.7 0']],
   ['KV/Range', []],
   ['KV/Txn', []],
-])('a %s that waits behind costly reads is not blamed', (waiting, expected) => {
+])('the post-mortem does not blame a %s request that waits behind costly reads', (waiting, expected) => {
   suffer([2], { reads: 2, longestPauseMs: 200, cpuRunMs: 850 });
   record(30, [sent('scan', 'KV/Range', {}), sent('shop', waiting, {})]);
   const window = node(2).traffic![0]!;
@@ -212,7 +212,7 @@ test.each([
   expect(advised()).toEqual(expected);
 });
 
-test.each(['overloaded', 'rejected'])('a steady client with some %s requests is not limited', (outcome) => {
+test.each(['overloaded', 'rejected'])('no limit is advised for a steady client with some %s calls', (outcome) => {
   suffer([2], { [`${outcome}Calls`]: 2 });
   record(10, [sent('shop', 'KV/Put', { calls: { ok: 800 } })]);
   record(30, [sent('shop', 'KV/Put', { calls: { ok: 800, [outcome]: 20 } })]);
@@ -220,14 +220,14 @@ test.each(['overloaded', 'rejected'])('a steady client with some %s requests is 
   expect(advised()).toEqual([]);
 });
 
-test('a client that retries while large requests overload a node is not limited', () => {
+test('the post-mortem does not advise rate-limiting a client that only retries while large requests overload a node', () => {
   suffer([2], { overloadedCalls: 90 });
   record(30, [sent('shop', 'KV/Put', { calls: { overloaded: 900 } }), sent('scan', 'KV/Range', { sentBytes: 400e6 })]);
   expect(named()).toEqual(['requestRefused']);
   expect(advised()).toEqual([]);
 });
 
-test('an application that repeats a rejected request from several addresses is named', () => {
+test('the post-mortem names an application that repeats a rejected request from several addresses', () => {
   suffer([2], { rejectedCalls: 90 });
   record(
     30,
@@ -236,20 +236,20 @@ test('an application that repeats a rejected request from several addresses is n
   expect(advised()).toEqual(['limitClient jobs 1']);
 });
 
-test('a small, steady writer is not blamed for a database that was nearly full', () => {
+test('the post-mortem does not blame a small, steady writer for filling a database that was already nearly full', () => {
   suffer(slots, { isMemoryShort: 1, storeBytes: 17e6 });
   for (const second of [-290, 20]) record(second, [sent('shop', 'KV/Put', { receivedBytes: 1e6 })]);
   expect(advised()).toEqual([]);
 });
 
-test('a writer is not blamed for a quota that fell', () => {
+test('the post-mortem does not blame a writer when the storage quota is exceeded because the quota shrank', () => {
   for (const sample of node(2).samples) sample.quotaBytes = 100e6;
   suffer([2], { isMemoryShort: 1, storeBytes: 17e6, quotaBytes: 16e6 });
   record(20, [sent('shop', 'KV/Put', { receivedBytes: 1e6 })]);
   expect(advised()).toEqual([]);
 });
 
-test('an application that floods from more addresses than are recorded is named, except in a bundle', () => {
+test('the post-mortem names an application that floods the cluster from more addresses than are recorded, but a redacted export does not', () => {
   suffer([2], { okCalls: 5000, commitP99Ms: 150 });
   const pods = Array.from({ length: 100 }, (_, pod) =>
     sent('crawler', 'KV/Put', { address: `10.1.0.${pod}`, calls: { ok: 500 } }),
@@ -260,7 +260,7 @@ test('an application that floods from more addresses than are recorded is named,
   expect(JSON.stringify(redactedFacts(facts))).not.toContain('crawler');
 });
 
-test('a steady application whose address changes is not blamed', () => {
+test('the post-mortem does not blame an application with steady traffic just because its address changes', () => {
   suffer([2], { okCalls: 5000, commitP99Ms: 150 });
   const shop = (address: string) => sent('shop', 'KV/Put', { address, calls: { ok: 6000 } });
   record(10, [shop('10.1.0.1')]);
@@ -268,7 +268,7 @@ test('a steady application whose address changes is not blamed', () => {
   expect(advised()).toEqual(['limitClient batch at 10.0.0.7 40']);
 });
 
-test('an application that fills the quota from many addresses is named', () => {
+test('the post-mortem names an application that fills the storage quota from many addresses', () => {
   suffer(slots, { isMemoryShort: 1, storeBytes: 17e6 });
   record(
     20,
@@ -288,7 +288,7 @@ test.each([
   ['revokes abandoned leases and loses its own', [revoked, revoked, { ...lost, ...client('batch') }], []],
   ['revokes only two leases', [revoked, lost], []],
   ['takes a lock repeatedly', [held(7), held(9)], []],
-])('a limit is advised only for harmful lease conflicts: a client that %s', (_, conflicts, expected) => {
+])("a rate limit is advised only if a client harms others' leases: one that %s", (_, conflicts, expected) => {
   for (const [index, conflict] of conflicts.entries()) {
     record(30 + 10 * index, []);
     node(2).traffic![index]!.conflicts = [conflict];
@@ -298,7 +298,7 @@ test.each([
   expect(JSON.stringify(redactedFacts(facts))).not.toContain('batch');
 });
 
-test('a lock that others give up waiting for is a cause, but its holder is not limited, as it may be a primary', () => {
+test("the post-mortem blames a lock that others give up waiting for, but advises no rate limit on its holder, which may be an application's primary", () => {
   for (const index of [0, 1]) {
     record(30 + 10 * index, []);
     node(2).traffic![index]!.conflicts = [held(7)];
@@ -313,7 +313,7 @@ test.each([
   ['most disks stall', [1, 3], { longestSyncMs: 3000 }, false],
   ['most disks are slow', [1, 3], { fsyncP50Ms: 300 }, false],
   ['the leader cannot commit', [1], { stalledMs: 3000 }, false],
-])('large pending requests are blamed on a client only without a stall: %s', (_, among, figures, isBlamed) => {
+])('a request backlog is blamed on a client unless a stall explains it: %s', (_, among, figures, isBlamed) => {
   suffer(among, figures);
   record(30, [], holds({ bufferedBytes: 9e7, excessive: ['bufferedBytes'] }));
   expect(advised()).toEqual(isBlamed ? ['limitClient leaky at 10.0.0.7 0'] : []);
@@ -323,7 +323,7 @@ test.each([
 test.each([
   ['after', 23, 'slowDisk 2', []],
   ['before', 18, 'clientsLoad', ['limitClient shop at 10.0.0.7 1']],
-])('large requests are blamed only if they come first: they begin %s a disk stall', (_, from, cause, expected) => {
+])('large requests are blamed only if they precede a disk stall: they begin %s it', (_, from, cause, expected) => {
   for (const [second, sample] of node(2).samples.slice(21, 31).entries()) sample.longestSyncMs = 1000 * (second + 1);
   for (const sample of node(2).samples.slice(from, 32))
     Object.assign(sample, { receivedBytes: 3e7, callP99Ms: 2000, overloadedCalls: 90 });
@@ -332,7 +332,7 @@ test.each([
   expect([...new Set(advised())]).toEqual(expected);
 });
 
-test('traffic from before the database grew does not hide the client that filled it', () => {
+test('the post-mortem names the client that filled the database, despite other traffic from before the database grew', () => {
   for (const { samples } of facts.nodes) for (const sample of samples.slice(0, 13)) sample.storeBytes = 2e6;
   suffer(slots, { isMemoryShort: 1, storeBytes: 17e6 });
   record(10, [sent('importer', 'KV/Put', { receivedBytes: 60e6 })]);
@@ -340,7 +340,7 @@ test('traffic from before the database grew does not hide the client that filled
   expect(advised()).toEqual(['limitClient sync at 10.0.0.7 0']);
 });
 
-test("a flood of requests without keys is not attributed to another client's prefix", () => {
+test("the post-mortem does not attribute a flood of requests without keys to another client's key prefix", () => {
   suffer([2], { okCalls: 5000, commitP99Ms: 150 });
   const shop = sent('shop', 'KV/Put', {});
   record(30, [shop, sent('registry', 'Lease/LeaseKeepAlive', { calls: { ok: 50_000 } })]);
@@ -352,7 +352,7 @@ test.each([
   ['stay full after its burst', 'leaky', [30, 40, 50], 'clientHoarding'],
   ['drain after its burst', 'leaky', [30], 'clientsLoad'],
   ["stay full after another client's burst", 'api', [30, 40, 50], 'clientsLoad'],
-])('a client is blamed for hoarding only if its own burst lingers: buffers %s', (_, sender, seconds, cause) => {
+])('a client is blamed for filling send buffers only after its own burst: they %s', (_, sender, seconds, cause) => {
   suffer([2], { okCalls: 4000, commitP99Ms: 120 });
   const burst = [sent(sender, 'Watch/Watch', { calls: { ok: 40_000 } })];
   for (const second of seconds)
@@ -360,7 +360,7 @@ test.each([
   expect(explainIncident(facts).causes.filter(({ explains }) => explains)).toMatchObject([{ cause }]);
 });
 
-test.each(['ok', 'unauthenticated'])('a flood of logins that end as %s gets advice to reuse the token', (outcome) => {
+test.each(['ok', 'unauthenticated'])('for a flood of %s logins, the advice is to reuse the token', (outcome) => {
   suffer([2], { overloadedCalls: 90 });
   record(30, [sent('api', 'Auth/Authenticate', { calls: { overloaded: 900, [outcome]: 100 } })]);
   const step = explainIncident(facts).causes[0]?.nextStep;
@@ -368,7 +368,7 @@ test.each(['ok', 'unauthenticated'])('a flood of logins that end as %s gets advi
   expect(step?.includes('password')).toBe(outcome !== 'ok');
 });
 
-test('the advice for a Kubernetes API server is API Priority and Fairness, not a client limit', () => {
+test('for load from a Kubernetes API server, the post-mortem advises API Priority and Fairness, not a client rate limit', () => {
   suffer([2], { overloadedCalls: 90 });
   record(30, [sent('leaky', 'KV/Txn', { calls: { overloaded: 900 } })], holds({ isKubernetes: true }));
   expect(explainIncident(facts).causes[0]?.nextStep).toContain('API Priority and Fairness');
@@ -383,7 +383,7 @@ test.each([
   ],
   [{ overLimitHandshakes: 2 }, { setting: 'maxConnections', value: 4096 }],
   [{ delayedCalls: 2 }, { kind: 'showStatus' }],
-])('the first remedy for %o is %o', (figures, remedy) => {
+])('for client load of %o, the post-mortem first advises %o', (figures, remedy) => {
   suffer([2], figures);
   expect(explainIncident({ ...facts, settings: {} }).causes.map(({ remedies }) => remedies?.[0])).toMatchObject([
     remedy,
@@ -393,7 +393,7 @@ test.each([
 test.each([
   ['api', []],
   ['shop', ['limitClient api at 10.0.0.7 100']],
-])('a flood of api that ends when %s is limited gets the advice %j', (name, expected) => {
+])('if load from the client "api" ends once %s is rate-limited, the advice is %j', (name, expected) => {
   suffer([2], { okCalls: 6000, callP99Ms: 900, commitP99Ms: 900 });
   record(30, [sent('api', 'KV/Put', { calls: { ok: 60_000 } })]);
   for (const sample of node(2).samples.slice(31)) sample.limitedCalls = 5;

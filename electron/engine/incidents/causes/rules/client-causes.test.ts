@@ -43,18 +43,18 @@ function called(calls: CallCounts, more: { sentBytes?: number; refusedHandshakes
 }
 const WHO = 'api at 10.0.0.7 with KV/Range under "/registry/pods/"';
 
-test('a full quota is reported as refused puts, not as stopped writes or a lack of memory', () => {
+test('the post-mortem reports a full storage quota as refused puts, not as stopped writes or a lack of memory', () => {
   suffer(slots, { isMemoryShort: 1, failedWrites: 10, decidedUpTo: 600 });
   expect(named()).toEqual(['quotaReached']);
   expect(sentence()).toBe('Puts were refused for 10 s from 14:02:20: the keys and their history filled the quota.');
 });
 
-test('a full quota on only one node names that node', () => {
+test('if the storage quota is full on only one node, the post-mortem names that node', () => {
   suffer([2], { isMemoryShort: 1 });
   expect(named()).toEqual(['quotaReached 2']);
 });
 
-test('an activated alarm ranks above a slow commit, also if it was raised long before', () => {
+test('the post-mortem ranks an alarm activated through the etcd API above a slow commit, even if it was raised long before', () => {
   const event = (kind: string, second: number, isOver: boolean) =>
     ({ atUnixMs: at(second), kind, text: '', alarm: { kind: 'activated', isOver } }) as const;
   Object.assign(node(1).samples[22] ?? {}, { commitP99Ms: 123 });
@@ -64,7 +64,7 @@ test('an activated alarm ranks above a slow commit, also if it was raised long b
   expect(sentence()).toMatch(/^Puts were refused for at least 5 min 45 s from .* until now/);
 });
 
-test('huge reads at one node that slow writes at another are reported as load, with client and prefix', () => {
+test('the post-mortem reports huge reads at one node that slow writes at another as load, and names the client and key prefix', () => {
   suffer([2], { writes: 0, commitP99Ms: null, reads: 2, sentBytes: 40 * 2 ** 20, longestPauseMs: 400, cpuRunMs: 850 });
   suffer([1], { commitP99Ms: 583 });
   called({ ok: 20 }, { sentBytes: 400 * 2 ** 20 });
@@ -72,7 +72,7 @@ test('huge reads at one node that slow writes at another are reported as load, w
   expect(sentence()).toContain(`: clients read 40 MiB per second (mostly ${WHO})`);
 });
 
-test('reads that are costly although their answers are small are a load, but not while a snapshot is written', () => {
+test('the post-mortem blames reads that are costly despite small responses as client load, but not while a snapshot is being written', () => {
   suffer([2], { reads: 2, longestPauseMs: 200, cpuRunMs: 850 });
   called({ ok: 20 });
   expect(sentence()).toContain(WHO);
@@ -80,7 +80,7 @@ test('reads that are costly although their answers are small are a load, but not
   expect(named()).toEqual(['snapshot']);
 });
 
-test('authentication that refuses every client is reported as the reason that no client was served', () => {
+test('if authentication refuses every client, the post-mortem gives that as the reason that no client was served', () => {
   suffer(slots, { servedClients: 0 });
   suffer([2], { unauthenticatedCalls: 9 });
   called({ unauthenticated: 90 });
@@ -90,7 +90,7 @@ test('authentication that refuses every client is reported as the reason that no
   );
 });
 
-test('a request that is refused repeatedly among served ones is a cause, but one refused twice is not', () => {
+test('the post-mortem lists a request that is refused repeatedly among served ones as a cause, but not one that is refused twice', () => {
   for (const second of [22, 23]) Object.assign(node(2).samples[second] ?? {}, { overloadedCalls: 1 });
   expect(named()).toEqual([]);
   suffer([2], { overloadedCalls: 7 });
@@ -99,7 +99,7 @@ test('a request that is refused repeatedly among served ones is a cause, but one
   expect(sentence()).toMatch(/^Some requests failed .*refused 70 times with KV\/Range under "\/registry\/pods\/"/);
 });
 
-test('refusals are not all attributed to a method that had only some of them', () => {
+test('the post-mortem does not attribute all refused requests to a gRPC method that had only some of them', () => {
   suffer([2], { overloadedCalls: 7 });
   called({ overloaded: 70 });
   for (const traffic of node(2).traffic ?? [])
@@ -107,14 +107,14 @@ test('refusals are not all attributed to a method that had only some of them', (
   expect(sentence()).toMatch(/refused 70 times \(/);
 });
 
-test('a snapshot that fails with ENOSPC is attributed to a full disk', () => {
+test('the post-mortem attributes a snapshot that fails with ENOSPC to a full disk', () => {
   const alarm = { kind: 'snapshotFailed', isOver: false } as const;
   node(2).events = [{ atUnixMs: at(20), kind: 'alarm', text: '', alarm, systemError: { code: 'ENOSPC' } }];
   expect(named()).toEqual(['diskFull 2']);
   expect(sentence()).toContain('node-2 on db2 had an alarm (ENOSPC)');
 });
 
-test('rejected calls count only if one client repeats them for some time', () => {
+test('the post-mortem lists rejected requests as a cause only if one client repeats them for some time', () => {
   suffer([2], { rejectedCalls: 1 });
   expect(named()).toEqual([]);
   called({ rejected: 10 });
@@ -124,7 +124,7 @@ test('rejected calls count only if one client repeats them for some time', () =>
   expect(named()).toEqual([]);
 });
 
-test('a node that waits for CPUs while it serves a load is not called starved, but one without load is', () => {
+test('the post-mortem calls a node that waits for CPUs starved only if it is not serving heavy client load', () => {
   const starved = { lateMs: 900, cpuWaitMs: 600, cpuRunMs: 400, longestPauseMs: 150 };
   suffer([2], { ...starved, reads: 2, sentBytes: 40 * 2 ** 20 });
   expect(named()).toEqual(['clientsLoad']);
@@ -132,7 +132,7 @@ test('a node that waits for CPUs while it serves a load is not called starved, b
   expect(named()).toEqual(['cpuStarved 3', 'clientsLoad']);
 });
 
-test('a blocked client port names its node, unless another peer gets through or the link is cut as well', () => {
+test("the post-mortem names the node whose client port drops probes, unless another peer's probe gets through or its peer link is cut as well", () => {
   hear(2, probed('dropped'), [1]);
   expect(named()).toEqual(['clientPortBlocked']);
   hear(2, probed('dropped'));
@@ -141,7 +141,7 @@ test('a blocked client port names its node, unless another peer gets through or 
   expect(named()).toEqual(['linkCut 2']);
 });
 
-test('unanswered probes are blamed on the client port only if no requests are pending in the node', () => {
+test('the post-mortem takes unanswered probes for a blocked client port only if no requests are pending in the node', () => {
   hear(2, probed('unanswered'));
   for (const sample of node(2).samples) sample.pendingRequests = 2;
   expect(named()).toEqual([]);
@@ -149,7 +149,7 @@ test('unanswered probes are blamed on the client port only if no requests are pe
   expect(named()).toEqual(['clientPortBlocked 2']);
 });
 
-test('a stalled disk explains refused probes, but not dropped connections', () => {
+test('the post-mortem attributes unanswered probes of a client port to a stalled disk, but dropped connections to a blocked port', () => {
   suffer([2], { pendingRequests: 0, longestSyncMs: 8000, failedWrites: 20 });
   hear(2, probed('unanswered'));
   expect(named()).toEqual(['slowDisk 2']);
@@ -157,7 +157,7 @@ test('a stalled disk explains refused probes, but not dropped connections', () =
   expect(named()).toEqual(['clientPortBlocked 2', 'slowDisk 2']);
 });
 
-test('ports that only the console could not reach are blamed on no host, and are not reported twice', () => {
+test('the post-mortem blames no host for client ports that only the admin console could not reach, and does not report them twice', () => {
   const isRuledOut = () => explainIncident(facts).ruledOut.some(({ cause }) => cause === 'clientPortBlocked');
   const broken = (from: number, to: number) =>
     [1, 2].map((memberSlot) => ({ memberSlot, state: 'dropped' as const, fromUnixMs: at(from), toUnixMs: at(to) }));
@@ -173,7 +173,7 @@ test('ports that only the console could not reach are blamed on no host, and are
   expect(named()).toEqual(['clientPortBlocked 1', 'clientPortBlocked 2']);
 });
 
-test('a blocked port points to the fault that began with it, and to no older one', () => {
+test('the post-mortem links a blocked client port to the injected fault that began with it, and to no older one', () => {
   hear(2, probed('rejected'));
   const adviceWith = (second: number) => {
     facts.faults = [
@@ -199,7 +199,7 @@ test('if all client ports are blocked, the post-mortem says that clients could n
   );
 });
 
-test('expired certificates are one cause, whatever they break', () => {
+test('the post-mortem lists expired certificates as a single cause, whatever they break', () => {
   for (const slot of slots) node(slot).present = { ...present, certificatesExpireAtUnixMs: at(16) };
   suffer(slots, { abortedHandshakes: 2, expiredHandshakes: 1, servedClients: 0 });
   hear(2, probed('closed'));
@@ -207,7 +207,7 @@ test('expired certificates are one cause, whatever they break', () => {
   expect(sentence()).toMatch(/^Clients could not connect for 44 s from 14:02:16 until now: the cluster's certificates/);
 });
 
-test('expired certificates are the cause although the probes found them later than a client did', () => {
+test('the post-mortem blames expired certificates even if health probes noticed them later than a client did', () => {
   suffer(slots, { abortedHandshakes: 2, servedClients: 0 });
   called({}, { refusedHandshakes: { aborted: 60 } });
   for (const slot of slots)
@@ -215,7 +215,7 @@ test('expired certificates are the cause although the probes found them later th
   expect(named()).toEqual(['certificatesExpired']);
 });
 
-test('aborted handshakes of a client that is otherwise served have no effect on clients', () => {
+test('the post-mortem reports no effect on clients for aborted TLS handshakes of a client that is otherwise served', () => {
   suffer(slots, { abortedHandshakes: 2 });
   called({ ok: 30 }, { refusedHandshakes: { aborted: 60 } });
   expect(explainIncident(facts)).toMatchObject({ effect: null, report: { cause: 'Handshakes aborted' } });

@@ -28,7 +28,7 @@ test.each([
   ['abandonedCalls', 'requestsAbandoned'],
   ['abandonedLockWaits', 'lockContended'],
   ['watchLagSeconds', 'slowWatcher'],
-] as const)('a rise in %s is %s, unless it is usual or the disk is slow', (kind, cause) => {
+] as const)('a post-mortem reports a rise in %s as %s, unless usual or the disk is slow', (kind, cause) => {
   count(kind, 'shop', 5);
   expect(named()).toEqual([cause]);
   expect(explainIncident(facts).sentence).toContain('shop at 10.0.0.7');
@@ -43,13 +43,13 @@ test.each([
   ['deletedKeys', 'jobs', ['keysDeleted']],
   ['deletedKeys', 'shop', []],
   ['openedConnections', 'jobs', []],
-] as const)('empty reads of shop after %s of %s are %j', (kind, name, expected) => {
+] as const)('if "shop" reads missing keys after %s by "%s", a post-mortem finds %j', (kind, name, expected) => {
   count('emptyReads', 'shop', 3);
   count(kind, name, 1);
   expect(named()).toEqual(expected);
 });
 
-test("a brief outage does not hide a stuck lock, and a bundle hides the lock's names", () => {
+test('the post-mortem reports a stuck etcd lock despite a brief outage, and a redacted export hides the names involved', () => {
   const window = count('lockWaitSeconds', 'shop', 1);
   window.conflicts = [{ ...client('jobs'), kind: 'heldLock', count: 20, revision: 7, prefix: 'billing/' }];
   const events = [{ ...client('shop'), kind: 'deletedKeys', prefix: 'billing/', count: 3 }];
@@ -62,7 +62,7 @@ test("a brief outage does not hide a stuck lock, and a bundle hides the lock's n
   expect(JSON.stringify(redactedFacts(facts))).not.toMatch(/billing|shop|jobs/);
 });
 
-test('retransmissions outweigh a briefly slow disk, but are the cause only if clients suffer', () => {
+test('the post-mortem ranks TCP retransmissions above a briefly slow disk, but makes them the cause only if clients suffer', () => {
   set({ fsyncP50Ms: 70, commitP99Ms: 1200 }, 25, 29);
   expect(explainIncident(facts).report?.cause).toBe('Slow disk on node-2');
   set({ tcpRetransmits: 20 });
@@ -73,7 +73,7 @@ test('retransmissions outweigh a briefly slow disk, but are the cause only if cl
   expect(explainIncident(facts).report?.cause).toBe('Faulty network to clients');
 });
 
-test('a busy host with a brief latency spike and new clients gets the verdict quiet', () => {
+test('the post-mortem finds nothing unusual on a busy host with a brief latency spike and new clients', () => {
   set({ lateMs: 500, cpuWaitMs: 500, commitP99Ms: 60, connections: 5 }, 0, 61);
   set({ commitP99Ms: 400 }, 25, 27);
   suffer(slots, { connections: 200 });
@@ -84,7 +84,7 @@ test('a busy host with a brief latency spike and new clients gets the verdict qu
   });
 });
 
-test('slow requests do not count as failed requests, but rejected ones do', () => {
+test('the post-mortem counts rejected requests as failed, but not slow ones', () => {
   const failed = () => explainIncident(facts).report?.figures[1]?.value;
   set({ commitP99Ms: 900 });
   expect(failed()).toBe('0');
@@ -92,7 +92,7 @@ test('slow requests do not count as failed requests, but rejected ones do', () =
   expect(failed()).toBe('40');
 });
 
-test('a host that was already busy is not blamed for a new problem', () => {
+test('the post-mortem does not blame a new problem on a host that was already busy before it', () => {
   set({ lateMs: 500, cpuWaitMs: 500, callP99Ms: 150, tcpRetransmits: 1 }, 0, 61);
   count('abandonedCalls', 'shop', 4);
   set({ failedWrites: 4 });
@@ -101,7 +101,7 @@ test('a host that was already busy is not blamed for a new problem', () => {
   expect(explainIncident(facts).sentence).toContain('connections of shop at 10.0.0.7 were reset 40 times');
 });
 
-test('a stuck lock is not ruled out if a node does not count lock waits', () => {
+test('the post-mortem does not rule out a stuck etcd lock if a node does not count lock waits', () => {
   set({ abandonedLockWaits: null });
   expect(explainIncident(facts).ruledOut.map(({ cause }) => cause)).not.toContain('lockHeld');
 });
@@ -114,27 +114,27 @@ function waitFromSecond10() {
   return window;
 }
 
-test('one client waiting for a lock, like a standby, is nothing unusual, but a stuck lock is not ruled out', () => {
+test('the post-mortem finds nothing unusual in one client that waits for an etcd lock as a standby, but does not rule out a stuck lock', () => {
   waitFromSecond10();
   const { sentence, notKnown } = explainIncident(facts);
   expect(sentence).toContain('nothing unusual');
   expect(notKnown.join()).toMatch(/jobs.*shop.*standby/);
 });
 
-test('a standby client that begins to wait for a lock in the period does not count as affected', () => {
+test('the post-mortem does not count a standby client that begins to wait for an etcd lock as affected', () => {
   waitFromSecond10();
   facts.fromUnixMs = at(5);
   expect(explainIncident(facts)).toMatchObject({ verdict: 'quiet', effect: null, causes: [] });
 });
 
-test('a growing lock queue is a stuck lock, but revoking the leases of a possible primary is not offered', () => {
+test('the post-mortem reports a growing queue for an etcd lock as a stuck lock, but does not offer to revoke the leases of a possible primary', () => {
   waitFromSecond10();
   set({ lockWaitSeconds: 4 }, 30);
   expect(named()).toEqual(['lockHeld']);
   expect(explainIncident(facts).causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(['showClients']);
 });
 
-test('a wait for a lock that used to change hands is reported as a stuck lock, not as a standby client', () => {
+test('the post-mortem reports a wait for an etcd lock that used to change hands as a stuck lock, not as a standby client', () => {
   const events = [{ ...client('shop'), kind: 'deletedKeys', prefix: 'billing/', count: 3 }];
   const earlier = { ...waitFromSecond10(), atUnixMs: at(10), spanMs: 5000, conflicts: [], events };
   node(2).traffic?.unshift(earlier);
@@ -144,19 +144,19 @@ test('a wait for a lock that used to change hands is reported as a stuck lock, n
 test.each([
   [19, 'Not known'],
   [0, 'Slow disk on node-2'],
-])('beside heavy retransmissions, a disk that is slightly slow from second %i on gives "%s"', (from, cause) => {
+])('amid TCP retransmissions, a disk slightly slow from second %i gives the cause "%s"', (from, cause) => {
   set({ fsyncP50Ms: 55 }, from, 45);
   set({ tcpRetransmits: 200, commitP99Ms: 1200 });
   expect(explainIncident(facts).report?.cause).toBe(cause);
 });
 
-test('a rise in empty reads does not outweigh a short freeze', () => {
+test("the post-mortem ranks a node's short freeze above a rise in reads that find no key", () => {
   set({ longestPauseMs: 1500, lateMs: 1500, commitP99Ms: 1500 }, 25, 26);
   set({ emptyReads: 200 });
   expect(explainIncident(facts).causes).toMatchObject([{ cause: 'paused', explains: true }]);
 });
 
-test('stray retransmissions do not prolong an earlier packet loss', () => {
+test('the post-mortem does not extend an earlier period of packet loss because of stray TCP retransmissions', () => {
   set({ tcpRetransmits: 30, abandonedCalls: 1 }, 17, 32);
   set({ tcpRetransmits: 1 }, 32, 61);
   expect(named()).toEqual(['clientNetwork']);
@@ -164,35 +164,35 @@ test('stray retransmissions do not prolong an earlier packet loss', () => {
   expect(named()).toEqual([]);
 });
 
-test('a short incident does not hide a lasting problem of a client', () => {
+test("the post-mortem still reports a client's lasting problem when a short incident falls in the same period", () => {
   set({ commitP99Ms: 600 }, 16, 18);
   facts.incidents = [{ clusterId: facts.clusterId, beganAtUnixMs: at(15), endedAtUnixMs: at(17) }];
   count('failedComparisons', 'shop', 5);
   expect(explainIncident(facts).report?.cause).toBe('Conflicting updates of a key');
 });
 
-test('retransmissions do not explain why refused clients complete fewer requests', () => {
+test('the post-mortem blames a drop in served requests on denied permissions, not on TCP retransmissions, if both occur', () => {
   set({ tcpRetransmits: 2, okCalls: 0 });
   expect(named()).toEqual(['clientNetwork']);
   set({ deniedCalls: 10 });
   expect(named()).toEqual(['clientsUnauthorized']);
 });
 
-test('a few timeouts are reported without a cause, unless they also happened before', () => {
+test('the post-mortem reports a few request timeouts as unexplained, or as nothing unusual if they also happened before', () => {
   set({ timedOutCalls: 1 }, 25, 27);
   expect(explainIncident(facts)).toMatchObject({ verdict: 'unknown', sentence: expect.stringContaining('timed out') });
   set({ timedOutCalls: 1 }, 5, 6);
   expect(explainIncident(facts).verdict).toBe('quiet');
 });
 
-test('loss of incoming packets is listed as a change, and is the cause if requests arrive in bursts', () => {
+test('the post-mortem lists loss of incoming packets as a change, and as the cause if requests arrive in bursts', () => {
   set({ tcpOutOfOrder: 2 });
   expect(explainIncident(facts)).toMatchObject({ causes: [], report: { changes: [{ signal: 'tcpOutOfOrder' }] } });
   for (const { samples } of facts.nodes) for (const sample of samples.slice(25, 27)) sample.okCalls = 0;
   expect(named()).toEqual(['clientNetwork']);
 });
 
-test('packet loss in both directions is one cause, and a probe that it drops is not blamed on a firewall', () => {
+test('the post-mortem reports packet loss in both directions as one cause, and does not blame a probe lost to it on a firewall', () => {
   set({ tcpOutOfOrder: 3, tcpRetransmits: 2, abandonedCalls: 1 }, 18, 55);
   facts.brokenPaths = [{ memberSlot: 2, state: 'dropped', fromUnixMs: at(32), toUnixMs: at(34) }];
   expect(named()).toEqual(['clientNetwork']);
@@ -209,7 +209,7 @@ function expireLease(): void {
 test.each([
   ['aborted', { abortedHandshakes: 1 }],
   ['denied', { deniedCalls: 1 }],
-] as const)('a lockout (%s) is the cause, and not the key that expired during it', (failure, figures) => {
+] as const)('a post-mortem blames locked-out clients (%s), not a key that expired meanwhile', (failure, figures) => {
   facts.toUnixMs = at(60);
   expireLease();
   expect(explainIncident(facts).report?.cause).toBe('Keys deleted or expired');
@@ -221,12 +221,12 @@ test.each([
   ]);
 });
 
-test("a few isolated permission denials, like an administrator's typos, are not a cause", () => {
+test("the post-mortem does not list a few isolated permission denials, like an administrator's typos, as a cause", () => {
   for (const second of [22, 25, 29]) set({ deniedCalls: 1 }, second, second + 1);
   expect(explainIncident(facts)).toMatchObject({ verdict: 'quiet', causes: [] });
 });
 
-test('a deletion that causes empty reads gets the remedy of undoing it', () => {
+test("the post-mortem offers to undo a deletion of keys that made clients' reads come back empty", () => {
   count('emptyReads', 'shop', 3);
   count('deletedKeys', 'jobs', 1);
   expect(explainIncident(facts).causes[0]?.remedies).toMatchObject([
@@ -234,7 +234,7 @@ test('a deletion that causes empty reads gets the remedy of undoing it', () => {
   ]);
 });
 
-test('the cause that opened an incident is listed first, and is kept even if the records do not show it', () => {
+test("the post-mortem lists first the cause for which the incident was opened, even if the nodes' recorded metrics do not show it", () => {
   const incident = { clusterId: facts.clusterId, beganAtUnixMs: at(25), endedAtUnixMs: at(32) };
   count('failedComparisons', 'shop', 5);
   set({ tooLargeCalls: 1, lockout: clientLockoutFailures.indexOf('tooLarge') + 1 }, 26, 33);
@@ -245,7 +245,7 @@ test('the cause that opened an incident is listed first, and is kept even if the
   expect(named()).toContain('slowDisk 3');
 });
 
-test("a host's retransmissions around two outages are not taken for loss between clients and nodes", () => {
+test("the post-mortem does not take a host's TCP retransmissions around two outages for packet loss between clients and nodes", () => {
   set({ tcpRetransmits: 3 }, 18, 61);
   for (const from of [21, 46]) {
     set({ abandonedCalls: 2 }, from, from + 5);
@@ -261,7 +261,7 @@ test.each([
   ['while the usual clients are served', {}, {}, ['Some connections failed', 'unknown']],
   ['at an idle cluster', { okCalls: 0, servedClients: 0 }, {}, ['Some connections failed', 'unknown']],
   ['in place of the usual requests', {}, { okCalls: 0, servedClients: 0 }, ['No client was served', '20 s']],
-])('connections without TLS %s affect clients only if fewer are served', (_, always, meanwhile, wanted) => {
+])('failed non-TLS connections %s are an outage only if fewer clients are served', (_, always, meanwhile, wanted) => {
   for (const { samples } of facts.nodes)
     for (const [second, sample] of samples.entries())
       Object.assign(sample, always, second > 20 && second <= 40 && meanwhile);

@@ -16,24 +16,24 @@ function connect(before: number): void {
 test.for([
   [600, 'clients reconnected all at once'],
   [0, 'clients connected all at once'],
-] as const)('a connection storm is blamed on clients, not hosts, with %i connections before', ([before, text]) => {
+] as const)('a post-mortem blames a connection storm on clients, not hosts (%i before)', ([before, text]) => {
   connect(before);
   suffer(slots, { ...STARVED, expiredLeases: 40 });
   expect(named()).toEqual(['connectionStorm']);
   expect(explainIncident(facts).sentence).toContain(text);
 });
 
-test('a rise in connections that slows no node down is not a cause', () => {
+test('the post-mortem does not list a rise in client connections as a cause if it slows no node down', () => {
   connect(0);
   expect(named()).toEqual([]);
 });
 
-test('short connections do not hide a lack of CPU', () => {
+test('the post-mortem still blames a lack of CPU when clients open short-lived connections', () => {
   suffer([1], { ...STARVED, connections: 5, openedConnections: 100 });
   expect(named()).toEqual(['cpuStarved 1']);
 });
 
-test('reconnections do not hide that the hypervisor took the CPUs', () => {
+test('the post-mortem still blames CPU steal by the hypervisor when clients reconnect', () => {
   connect(600);
   suffer([1], { ...STARVED, stolenRatio: 0.6 });
   expect(named()).toEqual(expect.arrayContaining(['cpuStarved 1', 'connectionStorm']));

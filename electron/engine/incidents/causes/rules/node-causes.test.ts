@@ -28,13 +28,13 @@ test.for([
   ['watchdog', 'paused'],
   ['crashed', 'failed'],
   ['notStarted', 'failed'],
-] as const)('the exit %s is the cause %s, and an error is not ruled out beside it', ([exitReason, cause]) => {
+] as const)('a post-mortem maps the exit %s to %s, and does not rule out an error', ([exitReason, cause]) => {
   end(2, 'failed', { exitReason });
   expect(named()).toEqual([`${cause} 2`]);
   expect(explainIncident(facts).ruledOut.map((one) => one.cause)).not.toContain('failed');
 });
 
-test('a node that the watchdog killed late is reported as frozen from its last sample on', () => {
+test('the post-mortem reports a node that the watchdog killed late as frozen from its last recorded metrics on', () => {
   end(2, 'failed', { exitReason: 'watchdog', agoMs: 500 });
   expect(explainIncident(facts).causes).toMatchObject([{ cause: 'paused', fromUnixMs: at(20) }]);
 });
@@ -42,14 +42,14 @@ test('a node that the watchdog killed late is reported as frozen from its last s
 test.for([
   ['by somebody else', []],
   ['by a restart', [{ kind: 'nodeRestart', title: 'Restart', who: 'ops', why: null, nodeId: 'n-00000002' }]],
-] as const)('a frozen node that is killed %s keeps the freeze as its cause', ([, acts]) => {
+] as const)('the post-mortem still blames the freeze if a frozen node is killed %s', ([, acts]) => {
   end(2, 'killed', { existedMsAgo: 500 });
   facts.acts.push(...acts.map((act) => ({ ...act, fromUnixMs: at(24), toUnixMs: at(31) })));
   const { causes } = explainIncident(facts);
   expect(causes.filter(({ explains }) => explains)).toMatchObject([{ cause: 'paused', fromUnixMs: at(20) }]);
 });
 
-test('a node that was stopped and then cannot read its key has both causes, and the remedy is an apply', () => {
+test("for a node that was stopped and then cannot read its TLS key, the post-mortem lists both causes and advises reapplying the cluster's configuration", () => {
   node(2).samples.splice(21);
   node(2).lastRun = {
     way: 'stopped',
@@ -63,7 +63,7 @@ test('a node that was stopped and then cannot read its key has both causes, and 
   expect(explainIncident(facts).causes[0]?.remedies?.map(({ kind }) => kind)).toEqual(['applyPlan']);
 });
 
-test('an alarm lasts until it is over, or until its run ends', () => {
+test("in the post-mortem, a node's alarm lasts until the node clears it, or until the node's process ends", () => {
   node(2).events.push(alarm('outOfDescriptors', 18), alarm('outOfDescriptors', 25, true));
   node(3).events.push(alarm('filesLost', 16));
   end(3, 'stopped');
@@ -78,7 +78,7 @@ test.for([
   ['outOfDescriptors', { alarms: [{ kind: 'outOfDescriptors', text: '' }] }],
   ['diskFailed', { isDiskReadOnly: true }],
   ['slowDisk', { writePendingMs: 40_000 }],
-] as const)('%s is known from the console when the node cannot record it', ([cause, seen]) => {
+] as const)('a post-mortem takes %s from the live status if the node cannot record it', ([cause, seen]) => {
   node(2).samples.splice(21);
   Object.assign(node(2), { present: { ...present, ...seen } });
   expect(named()).toEqual([`${cause} 2`]);
@@ -88,7 +88,7 @@ test.for([
   ['certificate', 'issued by another CA'],
   ['identity', 'another node or cluster responds'],
   ['data', 'its data is older'],
-] as const)('a peer that is refused for its %s is not reported as a cut link', ([flaw, why]) => {
+] as const)('a post-mortem does not report a peer refused for its %s as a cut link', ([flaw, why]) => {
   hear(3, nothing);
   for (const slot of [1, 2]) {
     flawed(slot, 3, flaw);
@@ -99,7 +99,7 @@ test.for([
   expect(sentence()).toContain(why);
 });
 
-test('a node that trusts another CA is blamed, not the peers that it refuses', () => {
+test('the post-mortem blames a node that trusts another CA, not the peers that it refuses', () => {
   for (const slot of [1, 2]) {
     hear(slot, nothing, [3]);
     flawed(3, slot, 'certificate');
@@ -108,7 +108,7 @@ test('a node that trusts another CA is blamed, not the peers that it refuses', (
   expect(sentence()).toContain('node-3 on db3 refused node-1 and node-2');
 });
 
-test('a link that loses only large packets is not reported as cut, and the probes identify the bad end', () => {
+test('the post-mortem does not report a link that loses only large packets as cut, and uses probes to name the faulty end', () => {
   hear(1, nothing, [3]);
   flawed(1, 3, 'largePackets');
   expect(named()).toEqual(['largePacketsLost 1 3']);
@@ -119,7 +119,7 @@ test('a link that loses only large packets is not reported as cut, and the probe
 const stalling = (tripsMs: readonly number[]) =>
   hear(3, (second) => ({ heartbeats: 6, silentMs: 700, lostHeartbeats: 1, roundTripMs: tripsMs[second] ?? null }));
 
-test('a low-bandwidth link is reported as slow, although its full queue drops packets and stalls a handshake', () => {
+test('the post-mortem reports a low-bandwidth link as slow, although its full queue drops packets and stalls a handshake', () => {
   stalling([240, 630, 950, 1500, 2000, 2400, 2400, 970, 1370, 1]);
   expect(named()).toEqual(['linkSlow 3']);
   flawed(1, 3, 'largePackets');
@@ -136,12 +136,12 @@ test.each([
   expect(named()).toEqual(['linkLossy 3']);
 });
 
-test('a link whose every round trip nears the election timeout is slow, although heartbeats are lost', () => {
+test('the post-mortem reports a link as slow if its every round trip nears the election timeout, although heartbeats are lost', () => {
   stalling([300, 301, 303, 305, 300, 302, 300, 301, 300, 300]);
   expect(named()).toEqual(['linkSlow 3']);
 });
 
-test('corrupted packets replace a cut link as the cause once TLS has found them repeatedly', () => {
+test('the post-mortem blames corrupted packets instead of a cut link once TLS has detected corruption repeatedly', () => {
   hear(3, nothing);
   flawed(3, 1, 'corrupted');
   expect(named()).toEqual(['linkCut 3']);
@@ -150,7 +150,7 @@ test('corrupted packets replace a cut link as the cause once TLS has found them 
   expect(named()).toEqual(['packetsCorrupted 3']);
 });
 
-test('the program that takes the CPUs or the disk is named', () => {
+test('the post-mortem names the other program on a host that uses up the CPUs or the disk', () => {
   const saw = (slot: number, resource: 'cpu' | 'disk', amount: number) => {
     const neighbour = { resource, kind: 'unit', name: 'backup.service', amount } as const;
     node(slot).events.push({ atUnixMs: at(23), kind: 'busyNeighbour', text: '', neighbour });
@@ -164,7 +164,7 @@ test('the program that takes the CPUs or the disk is named', () => {
   );
 });
 
-test('a crash loop is reported as one outage of the node, with its system error', () => {
+test('the post-mortem reports a crash loop as one outage of the node, with its system error', () => {
   const lastRun = {
     way: 'failed',
     text: '',
@@ -177,7 +177,7 @@ test('a crash loop is reported as one outage of the node, with its system error'
   expect(sentence()).toMatch(/stopped for 10 s .* another process is using the port \(EADDRINUSE: 10.0.0.2:2379\);/);
 });
 
-test('a host name that does not resolve is reported as such, not as a cut link', () => {
+test("the post-mortem reports a peer's host name that does not resolve as such, not as a cut link", () => {
   hear(2, nothing, [1]);
   const about = { memberSlot: 1, systemError: { code: 'ENOTFOUND', address: 'db1.lan' } };
   node(2).events.push({ ...alarm('nameUnresolved', 22), ...about }, { ...alarm('nameUnresolved', 30, true), ...about });
@@ -185,18 +185,18 @@ test('a host name that does not resolve is reported as such, not as a cut link',
   expect(explainIncident(facts).causes[0]?.nextStep).toContain('db1.lan resolve on db2');
 });
 
-test('files that a running node may not access are reported as access denied, not as lost', () => {
+test('the post-mortem reports data files that a running node may not access as access denied, not as lost', () => {
   node(2).events.push(alarm('filesLost', 20), { ...alarm('filesLost', 21), systemError: { code: 'EACCES' } });
   expect(named()).toEqual(['accessDenied 2']);
 });
 
-test.for([false, true])('the advice names power only for an unreachable host (reachable: %s)', (isHostReachable) => {
+test.for([false, true])('"check the power" is advised only for a lost host (reachable: %s)', (isHostReachable) => {
   Object.assign(node(2), { samples: [], problem: 'It timed out.', isHostReachable });
   hear(2, nothing);
   expect(explainIncident(facts).causes[0]?.nextStep?.includes('power')).toBe(!isHostReachable);
 });
 
-test('disks that are slow together get one next step', () => {
+test('the post-mortem gives one shared piece of advice for disks that are slow at the same time', () => {
   const steps = () => [...new Set(explainIncident(facts).causes.map(({ nextStep }) => nextStep))];
   suffer([1], { fsyncP50Ms: 600, commitP99Ms: 900 });
   expect(steps()).toEqual([expect.stringContaining('the disk of db1')]);
@@ -204,7 +204,7 @@ test('disks that are slow together get one next step', () => {
   expect(steps()).toEqual([expect.stringContaining('db1, db2 and db3 have in common')]);
 });
 
-test('a disk that fills up accounts for its slow syncs, unlike a disk that was always full', () => {
+test('the post-mortem attributes slow fsyncs to a disk that is filling up, but not to one that was always full', () => {
   suffer([1], { fsyncP50Ms: 400, commitP99Ms: 500, diskUsedRatio: 0.8 });
   node(1).samples.length = 33;
   for (const sample of node(1).samples.slice(31)) sample.diskUsedRatio = 1;
@@ -214,7 +214,7 @@ test('a disk that fills up accounts for its slow syncs, unlike a disk that was a
   expect(named()).toEqual(['slowDisk 1']);
 });
 
-test('a one-way cut has not ended just because the records end at different moments', () => {
+test("the post-mortem does not report a one-way link cut as over just because the nodes' recorded metrics end at different moments", () => {
   hear(1, nothing, [2]);
   for (const one of facts.nodes) Object.assign(one, { samples: one.samples.slice(0, 31), readAtUnixMs: at(31) });
   for (const sample of node(2).samples) sample.atUnixMs += 400;
@@ -223,12 +223,12 @@ test('a one-way cut has not ended just because the records end at different mome
   ]);
 });
 
-test('requests that keep timing out are an effect, although no commit was slow', () => {
+test('the post-mortem reports requests that keep timing out as an effect on clients, although no commit was slow', () => {
   suffer([2], { timedOutCalls: 5, lateMs: 900, cpuWaitMs: 900 });
   expect(explainIncident(facts).report?.title).toBe('Some requests timed out: node-2 starved of CPU');
 });
 
-test('the effect on clients has not ended while their requests still time out', () => {
+test('the post-mortem does not report the effect on clients as over while their requests still time out', () => {
   const timeline = () => JSON.stringify(explainIncident({ ...facts, toUnixMs: at(60) }).report?.timeline);
   suffer([2], { hasQuorum: 0 });
   expect(timeline()).toContain('effect on clients ended');
@@ -240,7 +240,7 @@ test.each([
   ['neither peers nor the console reach', false, 15, true],
   ['the console reaches', true, 15, false],
   ['was lost before the period', false, 35, false],
-])('a silent node is the cause only if newly lost: a host that %s', (_, isHostReachable, fromSecond, isCause) => {
+])('a post-mortem blames only a newly lost node: a host that %s', (_, isHostReachable, fromSecond, isCause) => {
   Object.assign(facts, { fromUnixMs: at(fromSecond), toUnixMs: at(60) });
   Object.assign(node(1), { samples: [], problem: 'It timed out.', isHostReachable });
   for (const { samples } of facts.nodes)
@@ -251,7 +251,7 @@ test.each([
   expect(causes).toMatchObject([{ cause: 'unheard', explains: isCause }]);
 });
 
-test.each([true, false])('a hanging disk is to be replaced only if the status sees commits: %s', (isCommitting) => {
+test.each([true, false])('replacing a hung disk is advised only while the cluster commits: %s', (isCommitting) => {
   node(2).samples.splice(21);
   node(2).present = { ...present, writePendingMs: 40_000, isCommitting };
   expect(explainIncident(facts).causes[0]?.remedies?.some(({ kind }) => kind === 'replaceNode')).toBe(isCommitting);

@@ -25,24 +25,24 @@ const load = () => explainIncident(facts).causes.find(({ cause }) => cause === '
 test.each([
   ['KV/Range', 'paginate its reads'],
   ['Maintenance/Snapshot', 'take snapshots less often'],
-])('queued %s requests count as load from the time of their arrival', (method, fix) => {
+])('the post-mortem counts queued %s requests as load from the time of their arrival', (method, fix) => {
   queue(method, 'lister');
   expect(load()).toMatchObject({ explains: true, fromUnixMs: at(20) });
   expect(load()?.nextStep).toContain(`Limit lister at 10.0.0.7. Then make it ${fix}`);
 });
 
-test('requests that waited behind another client do not explain the wait', () => {
+test("the post-mortem does not blame a delay on requests that only queued behind another client's", () => {
   queue('KV/Range', 'other');
   expect(load()?.explains).toBe(false);
 });
 
-test.each(['longestPauseMs', 'longestSyncMs'])('requests that waited during a high %s do not explain it', (figure) => {
+test.each(['longestPauseMs', 'longestSyncMs'])('requests queued in a high %s are not blamed for it', (figure) => {
   queue('KV/Range', 'lister');
   Object.assign(node(2).samples[26] ?? {}, { [figure]: 6000 });
   expect(load()?.explains).toBe(false);
 });
 
-test("the advice for costly reads ignores another client's snapshot", () => {
+test("the post-mortem's advice for a client's costly reads ignores a snapshot that another client downloaded", () => {
   suffer([2], { reads: 2, longestPauseMs: 200, cpuRunMs: 850 });
   const usage = { calls: { ok: 1 }, receivedBytes: 0, refusedHandshakes: {}, lastFailure: null };
   const read = { ...client('lister'), ...usage, method: 'KV/Range', sentBytes: 100 };

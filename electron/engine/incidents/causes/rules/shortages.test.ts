@@ -9,7 +9,7 @@ test.for([
   [50_100, 'paused 2'],
   [0, 'paused 2'],
   [null, 'paused 2'],
-] as const)('a freeze whose memory wait goes from 50000 to %s ms gets the cause %s', ([afterMs, cause]) => {
+] as const)('a post-mortem classes a freeze with memory stalls from 50000 to %s ms as %s', ([afterMs, cause]) => {
   end(2, 'failed', { exitReason: 'watchdog' });
   for (const sample of node(2).samples) sample.memoryWaitTotalMs = sample.atUnixMs > at(30) ? afterMs : 50_000;
   expect(named()).toEqual([cause]);
@@ -19,7 +19,7 @@ test.for([
   ['memory', 'memoryPressure 2'],
   ['cpu', 'cpuStarved 2'],
   [undefined, 'paused 2'],
-] as const)('a node that is still frozen and waits for %s gets the cause %s', ([shortage, cause]) => {
+] as const)('a post-mortem classes a node still frozen and waiting for %s as %s', ([shortage, cause]) => {
   node(2).samples = node(2).samples.slice(0, 21);
   node(2).readAtUnixMs = at(30);
   node(2).present = { ...present, isSilent: true, shortage };
@@ -27,7 +27,7 @@ test.for([
   expect(named()).toEqual([cause]);
 });
 
-test.for(['cpu', undefined] as const)('CPU starvation is ongoing only if still reported (shortage: %s)', (shortage) => {
+test.for(['cpu', undefined] as const)('CPU starvation reads "until now" only if a node reports it (%s)', (shortage) => {
   suffer([2], { lateMs: 900, cpuWaitMs: 800, commitP99Ms: 900 });
   node(2).samples = node(2).samples.slice(0, 31);
   node(2).readAtUnixMs = at(45);
@@ -36,7 +36,7 @@ test.for(['cpu', undefined] as const)('CPU starvation is ongoing only if still r
   expect(explainIncident(facts).causes[0]?.text.includes('until now')).toBe(shortage !== undefined);
 });
 
-test('another program is named for a full quota only if it lowered the quota, and only once', () => {
+test('the post-mortem of a full storage quota names another program only if its memory use shrank the quota, and names it only once', () => {
   const neighbour = { resource: 'memory', kind: 'process', name: 'postgres', amount: 2 ** 30 } as const;
   for (const { events, samples } of facts.nodes) {
     events.push({ atUnixMs: at(23), kind: 'busyNeighbour', text: '', neighbour });

@@ -27,9 +27,9 @@ test.each<[Partial<NodeRunEnd>, number]>([
   [{ way: 'hostRestarted', isUnclean: true }, 1],
   [{ way: 'hostRestarted' }, 0],
   [{ way: 'stopped' }, 0],
-])('the exit %j makes %i incidents', (end, count) => expect(read([20], end)).toHaveLength(count));
+])('a node exit %j opens %i incidents', (end, count) => expect(read([20], end)).toHaveLength(count));
 
-test('a series of crashes is one incident, in whichever order and however often it is read', () => {
+test('a series of node crashes is one incident, in whichever order and however often the exits are read', () => {
   expect(read([1000, 20])).toHaveLength(2);
   expect(read([20, 60, 500])).toEqual(['node-2 of orders crashed 4 times']);
   expect(read([500, 5000])).toEqual(['node-2 of orders crashed', 'node-2 of orders crashed 4 times']);
@@ -52,7 +52,7 @@ test('a series of crashes does not absorb another incident that lies between the
   expect(log.incidents.map(({ symptoms = [] }) => symptoms.length)).toEqual([1, 0]);
 });
 
-test('maintenance covers a reboot of its host, but not a kill without one', () => {
+test("a host's maintenance mode suppresses the incident for a reboot, but not for a node that is killed without a reboot", () => {
   suffer([2], { inMaintenance: 2 });
   expect(read([25], { way: 'hostRestarted', isUnclean: true })).toEqual([]);
   node(2).lastRun = { way: 'killed', text: 'was killed', agoMs: 35_000 };
@@ -61,7 +61,7 @@ test('maintenance covers a reboot of its host, but not a kill without one', () =
   expect(read([25])).toEqual(['node-2 of orders crashed']);
 });
 
-test("an operator's kill is not called a crash, even if it becomes known later", () => {
+test("an incident does not call a node's kill by an operator a crash, even if the operator's action becomes known only later", () => {
   expect(read([20])).toEqual(['node-2 of orders crashed']);
   const { nodeId } = node(2);
   facts.acts = [{ kind: 'nodeKill', title: '', who: 'ada', why: null, nodeId, fromUnixMs: at(19), toUnixMs: at(20) }];
@@ -70,7 +70,7 @@ test("an operator's kill is not called a crash, even if it becomes known later",
   expect(log.incidents[0]?.crashes?.map(({ isKill }) => isKill)).toEqual([true, undefined]);
 });
 
-test('an exit for another reason is a new incident, but a crash whose reason becomes known later is not', () => {
+test('a node exit for a different reason opens a new incident, but a crash whose reason becomes known later does not', () => {
   read([20], { way: 'failed', exitReason: 'accessDenied' });
   expect(read([51], { way: 'failed', exitReason: 'diskFailed' })).toHaveLength(2);
   expect(read([54], { way: 'killed' })).toHaveLength(3);

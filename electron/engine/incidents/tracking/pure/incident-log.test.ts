@@ -51,7 +51,7 @@ describe('an incident', () => {
     ['noLeader', orders, 49, 50],
   ];
 
-  it('is one outage with its symptoms, has the times of the outage, and is told in the past tense afterwards', () => {
+  it('groups one outage with its symptoms, starts and ends with the outage, and is described in the past tense afterwards', () => {
     const log = watch(new IncidentLog(), outage, [0, 20]);
     expect(reported(log)).toEqual(['1 node-1 of orders is down 10-; orders tolerates no further failure']);
     expect(reported(watch(log, outage, [21, 40]))).toEqual([
@@ -122,7 +122,7 @@ describe('an incident', () => {
     expect(after(['noQuorum', orders, 10, 20], ['clientsNotServed', orders, 25, 90])).toHaveLength(2);
   });
 
-  it('is one outage although a dead link and a slow disk change its symptoms', () => {
+  it('stays a single outage although a dead link and a slow disk change its symptoms', () => {
     const cut: Spell = ['nodeCutOff', first, 10, 49];
     expect(after(cut, ['notCommitting', orders, 12, 22], ['noQuorum', orders, 33, 49])).toEqual([
       '1 orders had no quorum 12-49; node-1 of orders lost contact with the leader; orders did not commit writes',
@@ -156,7 +156,7 @@ describe('an incident', () => {
     ).toEqual(['1 orders served no clients 203-260; orders had expired certificates']);
   });
 
-  it('is reopened if its problem turns out to have lasted while it was not observed', () => {
+  it('is reopened if its problem turns out to have continued while the cluster was not being monitored', () => {
     const log = watch(new IncidentLog(), [['certificatesExpired', orders, 0, 20]], [0, 40]);
     const troubles = [healthProblemOf('certificatesExpired', orders, { text: ['is', 'was'], hasLastedMs: 41_000 })];
     log.change((symptoms) =>
@@ -177,7 +177,7 @@ describe('an incident', () => {
   });
 });
 
-it('repeated outages that are each too short for an incident form one, from the first to the last', () => {
+it('repeated outages that are each too short for an incident form one incident together, from the first to the last', () => {
   const spells = Array.from({ length: 12 }, (_, at): Spell => ['noQuorum', orders, 20 * at + 10, 20 * at + 12]);
   expect(watch(new IncidentLog(), spells, [0, 80]).incidents).toEqual([]);
   expect(watch(new IncidentLog(), spells, [0, 400]).incidents).toMatchObject([
@@ -185,7 +185,7 @@ it('repeated outages that are each too short for an incident form one, from the 
   ]);
 });
 
-it('a closed incident is not extended to short problems that the flight records show later', () => {
+it("a closed incident is not extended to short problems that are found later in the nodes' recorded metrics", () => {
   const short = [150, 160, 170].map((from): Spell => ['nodeCutOff', first, from, from + 2]);
   const spells: Spell[] = [['nodeDown', first, 10, 36], ...short];
   const log = watch(new IncidentLog(), spells, [0, 100]);
@@ -212,7 +212,7 @@ it('an outage stays in the incident log however often a minor problem recurs', (
   expect(kept.at(-1)).toBe('1 orders had no quorum 10-20');
 });
 
-it('a much later outage does not take over an earlier incident', () => {
+it('a much later outage is not merged into an earlier incident', () => {
   expect(after(['nodeDown', first, 10, 60], ['slowCommits', orders, 58, 84], ['noQuorum', orders, 80, 100])).toEqual([
     '2 orders had no quorum 80-100',
     '1 node-1 of orders was down 10-84; orders committed slowly',
@@ -222,7 +222,7 @@ it('a much later outage does not take over an earlier incident', () => {
 it.each([
   ['nodeFrozen', 'was frozen'],
   ['nodeCutOff', 'lost contact with the leader'],
-] as const)('short, repeated problems that begin as %s are titled by that condition', (condition, words) => {
+] as const)('an incident of brief, repeated problems is titled by the first, %s', (condition, words) => {
   const spells = Array.from({ length: 12 }, (_, at): Spell[] => [
     [condition, first, 20 * at + 10, 20 * at + 11],
     ['nodeCutOff', first, 20 * at + 12, 20 * at + 12],
@@ -251,7 +251,7 @@ describe('two frozen nodes that are restarted one after the other', () => {
     ]);
   });
 
-  it('keep their cause when the console restarts, until the records show another', () => {
+  it("keep the freeze as their incident's cause when the admin console restarts, until the nodes' recorded metrics show another", () => {
     const stored = watch(new IncidentLog(), spells, [0, 102]).symptoms.map((one) => trackedSymptomSchema.parse(one));
     const log = watch(new IncidentLog(stored.map(migrateSymptom)), spells, [103, 120]);
     expect(log.incidents[0]?.cause?.name).toBe('paused');
@@ -273,7 +273,7 @@ describe('problems with unrelated causes', () => {
   const stops = (seconds: readonly number[], cause?: CauseName) =>
     seconds.map((at): Spell => (cause ? ['noQuorum', orders, at, at + 3, cause] : ['noQuorum', orders, at, at + 3]));
 
-  it('stay apart from a recurring outage that is still open', () => {
+  it('are not merged into the open incident of a recurring outage', () => {
     const { incidents } = watch(
       new IncidentLog(),
       [
@@ -294,12 +294,12 @@ describe('problems with unrelated causes', () => {
     ]);
   });
 
-  it('do not add up to a recurring problem', () => {
+  it('are not combined into one incident about a recurring problem', () => {
     expect(after(...stops([10, 30], 'slowDisk'), ...stops([20, 40], 'linkCut'))).toEqual([]);
     expect(after(...stops([10, 20, 30, 40], 'slowDisk'))).toHaveLength(1);
   });
 
-  it('stay apart from a node that is down', () => {
+  it('are not merged into the incident of a node that is down', () => {
     const refused: Spell = ['clientsImpaired', orders, 40, 60, 'clientsUnauthorized'];
     expect(after(['nodeDown', first, 10, 65, 'killed'], refused)).toHaveLength(2);
   });
@@ -309,7 +309,7 @@ describe('the cause of an incident', () => {
   const causesAfter = (...spells: Spell[]) =>
     watch(new IncidentLog(), spells, [0, 100]).incidents.map(({ cause }) => cause?.text);
 
-  it('names each node that had it, also one that froze later', () => {
+  it('names each node that it affected, also one that froze later', () => {
     const frozen: Spell[] = [
       ['nodeFrozen', first, 10, 90, 'paused'],
       ['nodeFrozen', second, 25, 90, 'paused'],
@@ -317,16 +317,16 @@ describe('the cause of an incident', () => {
     expect(causesAfter(...frozen, ['noQuorum', orders, 26, 90])).toEqual(['n-1 and n-2 frozen']);
   });
 
-  it('is not that of a symptom which cannot have led to the worst one', () => {
+  it("is not taken from a symptom that cannot have led to the incident's worst symptom", () => {
     const refused: Spell = ['clientsImpaired', orders, 10, 60, 'clientsUnauthorized'];
     expect(causesAfter(refused, ['nodeDown', first, 12, 60])).toEqual([undefined]);
   });
 
-  it('is not that of a symptom which began later', () => {
+  it('is not taken from a symptom that began later', () => {
     expect(causesAfter(['noQuorum', orders, 10, 60], ['nodeDown', first, 40, 60, 'killed'])).toEqual([undefined]);
   });
 
-  it('is not shown by the status for a trouble that begins before the incident is closed', () => {
+  it('is not shown in the cluster status as the cause of a new problem that begins before the incident is closed', () => {
     const spells: Spell[] = [
       ['nodeDown', first, 10, 30, 'diskFailed'],
       ['clientsImpaired', orders, 33, 60],

@@ -12,12 +12,12 @@ test.each([
   ['a node that ended after the period has no gap', { ...running, lastRun: ended(10_000) }, []],
   ['a node that is still down has a gap', { ...running, lastRun: ended(40_000) }, notObserved],
   ['a node that has restarted has a gap', { ...running, events: [restart] }, notObserved],
-])('in the recorded changes, %s', (_, recording, expected) => {
+])('in the log of host changes that a node keeps, %s', (_, recording, expected) => {
   const { unread } = recordedChangesOf(recording, { release: '0.9.0-abc', toUnixMs: 60_000 });
   expect(unread.map(({ text }) => text)).toEqual(expected);
 });
 
-test('a node of 0.8.0 is named as one that records no changes', () => {
+test('a node of release 0.8.0 is reported as too old to record changes to its host', () => {
   expect(recordedChangesOf(running, { release: '0.8.0-abc', toUnixMs: 60_000 }).unread).toEqual([
     { host: 'db1', text: expect.stringContaining('only once the cluster is upgraded') },
   ]);

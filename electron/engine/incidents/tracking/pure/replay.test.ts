@@ -17,7 +17,7 @@ const cluster = { clusterId: 'c-1', name: 'orders', createdAtUnixMs: 0, nodes: [
 const seconds = (from: number, upTo: number, step = 1) =>
   Array.from({ length: (upTo - from) / step + 1 }, (_, at) => from + at * step);
 
-describe('replayed flight records', () => {
+describe("the nodes' recorded metrics, when searched for past incidents,", () => {
   type Change = (second: number) => Partial<Record<keyof RecordedSample, unknown>> | null;
   const recording = (memberSlot: number, change: Change = () => ({}), step = 1): NodeRecording => ({
     nodeId: `n-${memberSlot}`,
@@ -75,7 +75,7 @@ describe('replayed flight records', () => {
     expect(found(...apart)).toEqual(['orders has no quorum 41-60']);
   });
 
-  it('show no problem if the record of the leader is missing because it has since been replaced', () => {
+  it("show no problem if the leader's metrics are missing because that node has since been replaced", () => {
     expect(
       found(
         recording(2),
@@ -92,7 +92,7 @@ describe('replayed flight records', () => {
     expect(beside(2)).toHaveLength(2);
   });
 
-  it("show a node's finding about its host until it is fixed, or a new run does not repeat it", () => {
+  it('show a host problem that a node reported, such as a degraded RAID, until it is fixed or the restarted node no longer reports it', () => {
     const finding = { part: 'array', level: 'bad', subject: 'array md0', text: '', nextStep: '' } as const;
     const began = { atUnixMs: 20_000, kind: 'hostFinding', text: '', finding };
     const endedBy = (last: NodeRecording['events'][number]) =>
@@ -101,7 +101,7 @@ describe('replayed flight records', () => {
     expect(endedBy({ atUnixMs: 30_000, kind: 'runBegan', text: '' })).toEqual(['db3 has a problem: array md0 20-89']);
   });
 
-  it('show a node that hears nobody, and a disk that hangs, although the leader hears both', () => {
+  it('show a node that receives no heartbeats, and a disk that hangs, although the leader gets heartbeats from both nodes', () => {
     const third = (changes: ReturnType<Change>) =>
       found(recording(1), recording(2), recording(3, meanwhile(changes))).sort();
     expect(third({ believedLeader: 0, hasQuorum: 0 })).toEqual([
@@ -114,7 +114,7 @@ describe('replayed flight records', () => {
     ]);
   });
 
-  it('show client ports that stop answering, and alarms by their events', () => {
+  it('show client ports that stop answering, and the alarms that the nodes logged', () => {
     const peers = [1, 2, 3].map((memberSlot) => ({
       memberSlot,
       silentMs: 50,
@@ -153,7 +153,7 @@ describe('replayed flight records', () => {
     expect(foundBeside([{ ...act, fromUnixMs: 40_000, toUnixMs: 60_000 }], nodes)).toEqual([]);
   });
 
-  it('distinguish a node that was killed from a record that is missing', () => {
+  it('distinguish a node that was killed from a node whose metrics are missing', () => {
     const torn = recording(1, meanwhile(null));
     expect(found(torn)).toEqual([]);
     expect(found(torn, recording(2), recording(3))).toEqual([]);
@@ -166,7 +166,7 @@ describe('replayed flight records', () => {
     ]);
   });
 
-  it('with 10 s samples make no incident of a latency spike', () => {
+  it('yield no incident for a latency spike if they have only 10 s resolution', () => {
     expect(found(recording(1, meanwhile({ commitP99Ms: 200 }), 10))).toEqual([]);
     expect(found(recording(1, meanwhile({ commitP99Ms: 200, commitP50Ms: 90 }), 10))).toEqual([
       'orders commits slowly 41-60',
@@ -174,7 +174,7 @@ describe('replayed flight records', () => {
   });
 });
 
-it('the search blames both nodes that are still frozen, though neither has recorded its freeze', () => {
+it('the search for past incidents blames both nodes that are still frozen, though neither has recorded its freeze', () => {
   const nodes = slots.map(healthyRecording);
   for (const [slot, second] of [
     [2, 20],

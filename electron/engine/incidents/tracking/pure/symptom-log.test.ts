@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { healthProblemOf } from '../../../../../cluster-node/shared/judgement/health-problem.ts';
 import { SymptomLog } from './symptom-log.ts';
 
-describe('tracked symptoms', () => {
+describe('the symptoms that incident tracking logs', () => {
   const trouble = healthProblemOf(
     'noMargin',
     { id: 'c-1', clusterId: 'c-1', name: 'orders', hostId: null },
@@ -40,7 +40,7 @@ describe('tracked symptoms', () => {
     [`xxxxxx${'?'.repeat(20)}.`, ['0-5+']],
   ])('for the observations %s have the periods %j', (story, wanted) => expect(periods(watched(story))).toEqual(wanted));
 
-  it('continue after a console restart, with their text updated', () => {
+  it('continue after the admin console restarts, with their text updated', () => {
     const log = new SymptomLog(watched('xxxxxx').symptoms);
     log.take(
       { atUnixMs: 6000, troubles: [{ ...trouble, text: 'other' }], isUnknown: () => false, isPlanned: () => false },
@@ -56,7 +56,7 @@ describe('tracked symptoms', () => {
     ['begins in', well + well + well + bad + bad + bad, ['60-']],
     ['lasts through', bad.repeat(6), ['0-']],
     ['ends and begins again in', bad + bad + well + well + bad + bad, ['80-', '0-39']],
-  ])('get their true times from the flight records if a problem %s the unobserved time', (_, story, wanted) => {
+  ])("get their true times from the nodes' metrics if a problem %s a monitoring gap", (_, story, wanted) => {
     const log = watched(story.slice(100), 100, new SymptomLog(watched(story.slice(0, 20)).symptoms));
     for (let times = 0; times < 2; times += 1) {
       log.merge(watched(story.slice(5, 118), 5).symptoms, 100_000);

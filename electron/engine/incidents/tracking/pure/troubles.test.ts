@@ -46,7 +46,7 @@ function titles(...given: Parameters<typeof problems>): string[] {
 it.each([
   ['late samples do not add up', { 1: lost, 2: lost, 3: lost }, []],
   ['a silence that the peers confirm adds up', { 3: lost }, ['node-3 of orders did not respond on several occasions']],
-])('repeated short silences become a recurring problem only if peers confirm them: %s', (_title, change, wanted) => {
+])("a node's brief, repeated silences are an incident only if peers confirm: %s", (_title, change, wanted) => {
   const log = new SymptomLog([]);
   for (let second = 0; second < 80; second++)
     log.take({ ...problems(second % 10 < 3 ? change : {}), atUnixMs: NOW + 1000 * second }, 5000);
@@ -66,9 +66,9 @@ it.each<[Change, string[]]>([
   [lost, ['warn node-3 of orders does not respond', NO_MARGIN]],
   [{ isDiskHanging: true }, ['warn node-3 of orders has a hanging disk', NO_MARGIN]],
   [alarmed, ['bad node-3 of orders raises an alarm']],
-])('a node with %j gives the problems %j', (change, wanted) => expect(titles({ 3: change })).toEqual(wanted));
+])('node state %j is tracked as %j', (change, wanted) => expect(titles({ 3: change })).toEqual(wanted));
 
-it('a cluster that does not report is a problem, unless the console is slow or is still creating it', () => {
+it('incident tracking counts a cluster that sends no status as a problem, unless the admin console is itself slow or is still creating it', () => {
   const change = { 1: lost, 2: lost, 3: lost };
   expect(titles(change)[0]).toBe('warn orders does not respond');
   expect(titles(change, { isConsoleSlow: true })).toEqual([]);
@@ -77,7 +77,7 @@ it('a cluster that does not report is a problem, unless the console is slow or i
   );
 });
 
-it('a host in maintenance is not a problem, but an outage and the problems of other hosts are', () => {
+it('incident tracking ignores a host in maintenance, but not an outage or the problems of other hosts', () => {
   const holding = (slot: number) => ({ sample: { maintenance: { nodeId: nodeIdOf(slot), remainingMs: 1 } } }) as Change;
   expect(titles({ 1: holding(3), 3: failed }, { health: { reasons } })).toEqual([]);
   expect(titles({ 1: holding(3), 2: stopped, 3: failed })).toEqual(['bad orders has no quorum']);
@@ -88,7 +88,7 @@ it('a host in maintenance is not a problem, but an outage and the problems of ot
   ]);
 });
 
-it('certificates are a problem from 30 days before they expire, dated back at the first observation', () => {
+it('incident tracking counts certificates as a problem from 30 days before they expire, and backdates it to that day if it is noticed later', () => {
   const cluster = { ...observedExample({ voters: 3 }).cluster, createdAtUnixMs: 0 };
   const found = (days: number) => {
     const log = new SymptomLog();
@@ -98,7 +98,7 @@ it('certificates are a problem from 30 days before they expire, dated back at th
   expect([31, 29, -1].map(found)).toEqual(['', 'warn for 1 days', 'bad for 31 days']);
 });
 
-describe('during and after an operation of 20 s', () => {
+describe('in incident tracking during and after a cluster operation of 20 s,', () => {
   const opens = (second: number, kind: Operation['kind'], change: Record<number, Change>) => {
     const times = { startedAtUnixMs: NOW - second * 1000, endedAtUnixMs: NOW + (20 - second) * 1000 };
     const operation = { kind, nodeId: kind === 'nodeStop' ? nodeIdOf(3) : null, ...times };
@@ -111,7 +111,7 @@ describe('during and after an operation of 20 s', () => {
     expect(opens(10, 'clusterRestart', { 3: alarmed })).toHaveLength(1);
   });
 
-  it('an outage is a problem only if clients were served recently', () => {
+  it('an outage counts only if clients were served recently', () => {
     const served = (servedMsAgo: number | null) => ({
       1: { sample: { serving: { servedMsAgo } } } as Change,
       2: stopped,
@@ -120,7 +120,7 @@ describe('during and after an operation of 20 s', () => {
     expect([null, 90_000, 8000].map((ms) => opens(10, 'clusterCreate', served(ms)).length)).toEqual([0, 0, 1]);
   });
 
-  it('the way back is no outage, although the frozen cluster had clients just before', () => {
+  it('restoring a cluster that was frozen for a failover to its standby is no outage, although it had clients just before', () => {
     const { cluster } = observedExample({ voters: 3 });
     const sides = {
       source: { name: 'orders', clusterId: cluster.clusterId },
@@ -133,13 +133,13 @@ describe('during and after an operation of 20 s', () => {
     expect(titles(change, { cluster: frozen })).toContain('bad orders has no quorum');
   });
 
-  it('a stopped node is in maintenance for ten minutes, but another that fails meanwhile is not', () => {
+  it('a deliberately stopped node counts as in maintenance for ten minutes, but another that fails meanwhile does not', () => {
     expect([500, 700].map((second) => opens(second, 'nodeStop', { 3: stopped }).length)).toEqual([0, 1]);
     expect(opens(500, 'nodeStop', { 2: failed, 3: stopped })).toContain('warn node-2 of orders is down');
   });
 });
 
-it('whether a problem has ended is unknown while its host or node does not answer', () => {
+it('incident tracking leaves it unknown whether a problem has ended while its host or node does not answer', () => {
   const { troubles } = problems({ 3: alarmed }, { health: { reasons } });
   expect(troubles.map(problems({ 3: lost }, { health: { sampledAtUnixMs: null } }).isUnknown)).toEqual([true, true]);
   expect(troubles.map(problems({}, { health: { sampledAtUnixMs: 2 } }).isUnknown)).toEqual([false, false]);

@@ -63,7 +63,7 @@ test('a value that a quorum accepted under one ballot is chosen, even if no node
   });
 });
 
-test('a value on one of three acceptors is not chosen if the others hold nothing, and open if one is unknown', () => {
+test('the slot view calls a value on one of three acceptors not chosen if the others hold nothing, and undetermined if one cannot be read', () => {
   expect(judge(member(1, [first, 7]), member(2, 'nothing'), member(3, 'nothing')).state).toBe('notChosen');
   expect(judge(member(1, [first, 7]), member(2, 'silent'), member(3, 'nothing'))).toMatchObject({
     state: 'open',
@@ -73,18 +73,18 @@ test('a value on one of three acceptors is not chosen if the others hold nothing
   expect(judge(member(1, [first, 7]), member(2, 'faulty'), member(3, 'nothing')).state).toBe('open');
 });
 
-test('two different values are not chosen, but the same value under two ballots leaves the slot open', () => {
+test('the slot view calls two different accepted values not chosen, but the same value under two ballots undetermined', () => {
   expect(judge(member(1, [first, 7]), member(2, [second, 8]), member(3, 'nothing')).state).toBe('notChosen');
   expect(judge(member(1, [first, 7]), member(2, [second, 7]), member(3, 'nothing')).state).toBe('open');
 });
 
-test('a slot without a known value is empty if one of three acceptors is silent, and open if two are', () => {
+test('the slot view calls a slot without a known value empty if one of three acceptors does not answer, and undetermined if two do not', () => {
   expect(judge(member(1, 'nothing'), member(2, 'nothing'), member(3, 'silent')).state).toBe('empty');
   expect(judge(member(1, 'nothing'), member(2, 'silent'), member(3, 'silent')).state).toBe('open');
   expect(judge(member(1, 'silent'), member(2, 'silent'), member(3, 'silent')).state).toBe('open');
 });
 
-test('a slot that any node reports as decided is chosen, and the reason says why its quorum is not visible', () => {
+test('the slot view calls a slot chosen if any node reports it as decided, and explains why no quorum of accepts is visible', () => {
   const knows = { decidedUpTo: SLOT };
   expect(judge(member(1, [first, 7], knows), member(2, 'silent'), member(3, 'silent'))).toMatchObject({
     state: 'chosen',
@@ -97,7 +97,7 @@ test('a slot that any node reports as decided is chosen, and the reason says why
   expect(gone).toMatchObject({ state: 'chosen', reason: expect.stringContaining('a snapshot has replaced') });
 });
 
-test("a slot is judged by the configuration's quorum sizes, and learners do not count", () => {
+test('the slot view decides whether a value is chosen by the configured quorum sizes, and does not count learners', () => {
   const flexible = { configuration: { ...threeVoters, voters: [1, 2, 3, 4], quorumSizes: { phase1: 3, phase2: 2 } } };
   const two = [member(1, [first, 7], flexible), member(2, [first, 7], flexible)];
   const rest = [member(3, 'nothing', flexible), member(4, 'nothing', flexible)];
@@ -111,7 +111,7 @@ test("a slot is judged by the configuration's quorum sizes, and learners do not 
   expect(judge(...withLearner, member(4, 'nothing', learner)).state).toBe('notChosen');
 });
 
-test('a slot of an earlier configuration is judged by that configuration, if a node still reports it', () => {
+test('the slot view judges a slot by the earlier membership that it belongs to, if a node still reports that membership', () => {
   const later = { configuration: { configId: 2, fromSlot: 50, voters: [1, 2], quorumSizes: null }, decidedUpTo: 60 };
   const copies = [member(1, [first, 7], later), member(2, [first, 7], later)];
   expect(judge(...copies)).toMatchObject({
@@ -126,7 +126,7 @@ test('a slot of an earlier configuration is judged by that configuration, if a n
   expect(judge(...copies, farBehind).quorum).toEqual([]);
 });
 
-test("an acceptor's cell without a value says why: hole, unwritten, none, trimmed or unknown", () => {
+test('the slot view says why an acceptor has no value for a slot: hole, unwritten, none, trimmed or unknown', () => {
   const cellOf = (reported: Partial<AcceptorProgress>) =>
     slotRows({ fromSlot: SLOT, upToSlot: SLOT }, [member(1, 'nothing', reported)])[0]?.cells[0]?.state;
   expect(cellOf({ acceptedUpTo: 20 })).toBe('hole');

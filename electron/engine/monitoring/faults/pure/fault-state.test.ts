@@ -38,8 +38,8 @@ const onBoth = () =>
     created(),
   );
 
-describe('the tracked state of a fault', () => {
-  it('is active while any node holds it, until the last deadline', () => {
+describe('the tracked state of an injected fault', () => {
+  it('is active while any node still applies it, until the last deadline', () => {
     const fault = refreshFaultState(onBoth(), T + 20, null);
     expect(fault.view).toMatchObject({ state: 'active', healsAtUnixMs: T + 10 + ttlMs });
     expect(fault.view.nodes.map((node) => node.droppedMessages)).toEqual([3, 3]);
@@ -93,7 +93,7 @@ describe('the tracked state of a fault', () => {
     expect(refreshFaultState(lost, T + 10 + ttlMs + 602, null).view.state).toBe('expired');
   });
 
-  it('is unknown after an engine restart, and active again once a node reports the fault', () => {
+  it('is unknown after the admin console restarts, and active again once a node reports the fault', () => {
     const recalled = restoredFault(refreshFaultState(onBoth(), T, null).view, T + 2000);
     expect(recalled.view).toMatchObject({ state: 'unknown', nodes: [{ state: 'unknown' }, { state: 'unknown' }] });
     const found = withNodeReport(recalled, {
@@ -105,12 +105,12 @@ describe('the tracked state of a fault', () => {
     expect(refreshFaultState(found, T + 3000, null).view.state).toBe('active');
   });
 
-  it('is unchanged after an engine restart if the fault had ended', () => {
+  it('is unchanged after the admin console restarts if the fault had ended', () => {
     const { view } = markNotInjected(created(), T);
     expect(restoredFault(view, T + 2000).view).toEqual(view);
   });
 
-  it('is notInjected if no node took the fault, and unknown if a node may have', () => {
+  it('is notInjected if no node applied the fault, and unknown if a node may have', () => {
     const refused = withNodeReport(created(), { nodeId: 'n-a', state: 'failed', atUnixMs: T });
     expect(markNotInjected(refused, T).view.state).toBe('notInjected');
     const doubtful = withNodeReport(refused, { nodeId: 'n-b', state: 'unknown', atUnixMs: T, endsAtUnixMs: T + ttlMs });
@@ -118,7 +118,7 @@ describe('the tracked state of a fault', () => {
   });
 });
 
-describe('the nodes that must drop messages to confirm a partition', () => {
+describe('the nodes that must drop peer messages before an injected partition counts as confirmed', () => {
   it.each([
     ['both ends hold it: the senders', isolateMember(1, [1, 2, 3]), [1, 2, 3], [1, 2, 3], [1, 2, 3]],
     ['one-way: only the mute one', cutOutgoingLinks(1, [1, 2, 3]), [1, 2, 3], [1, 2, 3], [1]],

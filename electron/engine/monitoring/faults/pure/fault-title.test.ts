@@ -12,7 +12,7 @@ import { partitionTitle } from './fault-title.ts';
 const five = [1, 2, 3, 4, 5];
 const members = five.map((memberSlot) => ({ memberSlot, name: `node-${memberSlot}` }));
 
-describe('a partition', () => {
+describe('an injected network partition', () => {
   it.each([
     ['isolate one', isolateMember(4, five), 'node-4 cut off from node-1, node-2, node-3 and node-5'],
     ['halves', halvesPartition(five), 'node-4 and node-5 cut off from node-1, node-2 and node-3'],

@@ -60,7 +60,7 @@ describe('the forecast of when a disk will be full', () => {
   });
 });
 
-describe("the comparison of a node's sync latency with its device", () => {
+describe("the comparison of a node's fsync latency with that of its disk device", () => {
   const disk = { flushLatencyMs: null, writeLatencyMs: null, queueDepth: 1, busyRatio: 0.1 };
 
   it.each([
@@ -221,7 +221,7 @@ describe('the health of a host', () => {
     expect(judgeHost(findings({ clock: { offsetMs: 900, doubtMs: 700 } })).reasons).toEqual([]);
   });
 
-  it('warns of a disk that will be full within days, with the bounds', () => {
+  it('warns of a disk that will be full within days, with the earliest and latest estimate', () => {
     const day = 24 * HOUR;
     const forecast = {
       fullAtUnixMs: T + 3 * day,
