@@ -39,7 +39,9 @@ it('after a restore from a backup, which has fenced a majority of the old nodes,
   expect(former.hasReturned).toBe(false);
 });
 
-it('a node remembers across a restart that the majority lost before a recovery is back, and this blocks no new recovery', async ({ onTestFinished }) => {
+it('a node remembers across a restart that the majority lost before a recovery is back, and this blocks no new recovery', async ({
+  onTestFinished,
+}) => {
   const folder = mkdtempSync(join(tmpdir(), 'synod-former-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const open = (startedAtUnixMs: number, number = generation.number) => {
