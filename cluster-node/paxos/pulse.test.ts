@@ -45,7 +45,7 @@ describe("a node's rounds of heartbeats to its peers", () => {
     [true, 1, [100, 100, 100, 100]],
     [false, 1, [100, 50, 50, 50]],
     [true, 0, [100, 100, 50, 50]],
-  ] as const)('after a write (decided here: %s, at the peers: %i) last %j ms', ([isDecided, decidedUpTo, ms]) => {
+  ] as const)('come faster until all nodes have decided a write (case %#)', ([isDecided, decidedUpTo, ms]) => {
     const { rounds, log, hear } = setUp();
     rounds(60);
     log.put(entry(1, LOW));

@@ -62,11 +62,11 @@ test('an empty snapshot that a restored cluster starts from is installed at slot
 });
 
 test.for([
-  ['has no seed', null, BLANK],
+  ['was given none', null, BLANK],
   ['has trimmed its log', {}, { ...BLANK, firstSlot: 5 }],
   ['has decided a slot', {}, { ...BLANK, decidedUpTo: 4 }],
   ['has accepted a value', {}, { ...BLANK, accepted: [entry(4, 1, '')] }],
-] as const)('no restore snapshot is installed on a node that %s', async ([, seed, log]) => {
+] as const)('a starting node loads no backup as its initial state if it %s', async ([, seed, log]) => {
   const { store, install } = await seededNode();
   await install(seed, { ...log, accepted: [...log.accepted], faulty: [] });
   expect(await store.slots()).toEqual([]);

@@ -192,7 +192,7 @@ it("a node sends its snapshot's digest to a newly connected peer once, and only 
   expect(seen.digests).toEqual([{ kind: 'stateDigest', slot: 5, digest: 'aa' }]);
 });
 
-it('a member that decided a different value is recorded as diverged only after 3 s, and not merely because it calls itself diverged', () => {
+it('a node marks a peer as diverged 3 s after it learns that they decided different values, but not a peer that only claims to differ', () => {
   const { logs, hear, seen } = nodeAt(5);
   logs.onContradicted(2, 6);
   hear(3, 5, { isOdd: true });

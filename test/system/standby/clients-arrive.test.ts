@@ -130,7 +130,7 @@ describe.runIf(hasEtcd && hasEtcdctl)('after a standby takes over from its sourc
     expect(await Promise.all(used.map((token) => readWith(node, token)))).toEqual([200, 200, 401, 401]);
   });
 
-  it("it also expects clients that only read from the source etcd, and the takeover's preview names the etcd users with passwords", async () => {
+  it("clients that only read from a source etcd are expected too, and the promotion's preview names its users with passwords", async () => {
     const { members, etcdctl } = await startSecureEtcd(site, '3.5');
     await using stack = new AsyncDisposableStack();
     for (const member of members) stack.defer(() => member.stop());

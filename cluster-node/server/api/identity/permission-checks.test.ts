@@ -89,7 +89,7 @@ test.for([
   [{ standby: 7, attempt: AFTER_PROMOTION }, false, ['root', CONSOLE_USER]],
   [{ standby: 7, attempt: AFTER_PROMOTION }, true, [CONSOLE_USER]],
   [DETACHED_FREEZE, false, [CONSOLE_USER]],
-] as const)('the block on clients for a failover, %o, can be changed (lifted: %s) by %o', ([freeze, thaws, names]) => {
+] as const)('only some users may set or lift a standby's freeze of its source: %o, lift: %s, users: %o', ([freeze, thaws, names]) => {
   const { callerOf } = clusterThatIs('frozen');
   expect(NAMES.filter((name) => callerOf(name).mayChangeFreeze(freeze, { thaws }))).toEqual(names);
 });

@@ -286,7 +286,7 @@ describe.skipIf(process.platform !== 'linux')('a simulated host behaves like a r
   it.each([
     ['was emptied', {}, ['lost']],
     ['has its data set aside', { 'log/1': 'kept' }, []],
-  ])('when a node that %s gets its previous configuration back', (_, aside, incarnations) =>
+  ])('when an abandoned recovery rolls back a node that %s', (_, aside, incarnations) =>
     onBoth(async (stage) => {
       const { run, place } = stage;
       const paths = place.node(nodeId);

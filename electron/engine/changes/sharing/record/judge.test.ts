@@ -145,7 +145,7 @@ describe('the signed cluster description that admin consoles share through the h
     [3, 'clusterRestart', 'failed', 'provisioned'],
     [4, 'clusterRecover', 'failed', 'incomplete'],
   ] as const)(
-    'in format %i derives whether the cluster is fully installed from the last operation (%s, %s)',
+    'in format %i, with a last operation %s that has the result %s, is read as a cluster that is %s',
     ([formatVersion, kind, result, lifecycle]) => {
       const { progress: _, ...rest } = record(3, { kind, result });
       const text = signClusterRecord({ ...rest, formatVersion } as ClusterRecord, authority);
