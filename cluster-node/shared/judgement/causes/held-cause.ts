@@ -23,11 +23,22 @@ const MAX_GAP_MS = 10_000;
 
 export const isLastingSighting = ({ fromUnixMs, toUnixMs }: Period) => toUnixMs - fromUnixMs >= LASTING_MS;
 
+const OF_LINKS = new Set<CauseName>(['linkCut', 'linkLossy', 'linkSlow', 'packetsCorrupted', 'largePacketsLost']);
+
+/**
+ * The nodes to blame after another sighting. While only one link is seen to be bad, both of its ends are named, so the
+ * node that several sightings have in common is at fault.
+ */
+export function blamedNodesOf(name: CauseName, known: readonly string[], seen: readonly string[]): string[] {
+  const common = OF_LINKS.has(name) && seen.length <= 2 ? seen.filter((node) => known.includes(node)) : [];
+  return (common.length > 0 ? common : [...new Set([...known, ...seen])]).sort();
+}
+
 /** Oldest first. After the beginning, only the latest sighting of each cause is kept. */
 export function withSighting<One extends CauseSighting>(known: readonly One[], seen: One): One[] {
   const last = known.findLast(({ name }) => name === seen.name);
   if (last && seen.fromUnixMs - last.toUnixMs <= MAX_GAP_MS) {
-    const nodes = [...new Set([...last.nodes, ...seen.nodes])].sort();
+    const nodes = blamedNodesOf(seen.name, last.nodes, seen.nodes);
     return known.with(known.indexOf(last), { ...last, toUnixMs: seen.toUnixMs, nodes });
   }
   const lateUnixMs = (known[0] ?? seen).fromUnixMs + BEGINNING_MS;

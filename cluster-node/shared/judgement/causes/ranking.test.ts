@@ -123,3 +123,15 @@ test.each(faultKinds.filter((kind) => isMildFault({ kind, nodeIds: [] })))(
     expect(endings.filter((name) => isWithinReach({ kind, nodeIds: [] }, name))).toEqual([]);
   },
 );
+
+test.each([
+  ['linkLossy', ['node-3']],
+  ['paused', ['node-1', 'node-2', 'node-3']],
+] as const)('a held cause %s that is seen at changing pairs of nodes blames %j', (name, blamed) => {
+  const pairs = [['node-1', 'node-3'], ['node-3'], ['node-2', 'node-3']];
+  const [held] = pairs.reduce<CauseSighting[]>(
+    (known, nodes, at) => withSighting(known, { name, nodes, ...seconds(at, at) }),
+    [],
+  );
+  expect(held?.nodes).toEqual(blamed);
+});

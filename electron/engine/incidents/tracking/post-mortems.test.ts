@@ -294,3 +294,15 @@ test.each<[string, Partial<TrackedSymptom>, () => void]>([
   expect(report?.title).not.toMatch(/stopped on request|not authorized/);
   expect(kept.incidents[0]?.cause).toBeUndefined();
 });
+
+test.each([
+  ['has a record', '', 'slow disk on node-2'],
+  ['has no record', 'h-00000003', 'slow disk on node-2 and node-3'],
+])('a post-mortem clears a node that the status blamed only if it has a record (it %s)', async (_, hostId, text) => {
+  unreachable = hostId;
+  const kept = track({
+    causes: [{ name: 'slowDisk', nodes: ['node-2', 'node-3'], fromUnixMs: at(21), toUnixMs: at(30) }],
+  });
+  await saver.get(1);
+  expect(kept.incidents[0]?.cause?.text).toBe(text);
+});

@@ -236,10 +236,13 @@ export class PostMortems {
     const { incidentId, cause } = incident;
     const found = recordedCauseOf(incident, facts, postMortem.explanation);
     if (found === null) return postMortem;
-    // The status may know of nodes whose records are missing.
-    const seenAt = found.name === cause?.name && !cause.isFromRecords ? cause.nodes : null;
-    if (seenAt && found.nodes.every((node) => seenAt.includes(node))) return postMortem;
-    const nodes = [...new Set([...(seenAt ?? []), ...found.nodes])];
+    const seenAt = found.name === cause?.name ? cause.nodes : null;
+    // The status may know of nodes whose records are missing. For the others, the records decide.
+    const isCleared = (name: string) =>
+      found.nodes.length > 0 && facts.nodes.some((node) => node.name === name && node.problem === null);
+    const nodes = [...new Set([...(seenAt ?? []).filter((name) => !isCleared(name)), ...found.nodes])];
+    const isSame = seenAt?.length === nodes.length && nodes.every((name) => seenAt.includes(name));
+    if (isSame && !cause?.isFromRecords) return postMortem;
     this.#correct((log) => log.correctCause(incidentId, { name: found.name, nodes }));
     return postMortem;
   }

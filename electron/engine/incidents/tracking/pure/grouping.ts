@@ -4,7 +4,11 @@
  */
 import { isOutage } from '../../../../../cluster-node/shared/contract/common/conditions.ts';
 import { withLastErrors } from '../../../../../cluster-node/shared/contract/common/last-error.ts';
-import { describeHeldCause, heldCauseOf } from '../../../../../cluster-node/shared/judgement/causes/held-cause.ts';
+import {
+  blamedNodesOf,
+  describeHeldCause,
+  heldCauseOf,
+} from '../../../../../cluster-node/shared/judgement/causes/held-cause.ts';
 import { canExplainTrouble, isLocalTrouble } from '../../../../../cluster-node/shared/judgement/causes/explains.ts';
 import { beginsInTime } from '../../../../../cluster-node/shared/judgement/causes/ranking.ts';
 import { healthConditionNames } from '../../../../../cluster-node/shared/judgement/judge.ts';
@@ -191,7 +195,9 @@ function causeOfGroup(inOrder: Symptoms, lead: TrackedSymptom): Incident['cause'
   );
   if (first === undefined) return undefined;
   const { name, isFromRecords } = first;
-  const nodes = [...new Set(all.flatMap((one) => (one.name === name ? one.nodes : [])))].sort();
+  const nodes = all
+    .filter((one) => one.name === name)
+    .reduce<string[]>((known, one) => blamedNodesOf(name, known, one.nodes), []);
   return { name, nodes, text: describeHeldCause({ name, nodes }), isFromRecords };
 }
 
