@@ -37,9 +37,7 @@ export function IncidentEvidence(props: {
               <b className="font-medium text-text">{cause.title}:</b> {cause.text}
               {!cause.explains &&
                 (reasons.length > 0 || !todo.includes(cause)) &&
-                (cause.isConsequence
-                  ? ' (caused by the injected fault)'
-                  : ' (occurred in this period, but was not the cause)')}
+                (cause.isConsequence ? ' (caused by the injected fault)' : ' (also occurred in this period)')}
             </p>
             <EvidenceLinks evidence={cause.evidence} />
             <Advice findings={advised.get(cause) ?? []} members={members} cluster={cluster} />

@@ -9,11 +9,18 @@ import { type IndexedIncidentFacts, samplesIn } from './facts.ts';
 import { hasOpenedIncident } from './opening.ts';
 import { periodDurationText } from './words.ts';
 
-/** `candidates`: every occurrence that could explain the effect. Without an effect, all count except remedies. */
+/**
+ * `candidates`: every occurrence that could explain the effect. Without an effect, those count that account for the
+ * incident's `ownPeriod`, or else all except remedies.
+ */
 export function effectCoverageOf(
   facts: IndexedIncidentFacts,
   effect: Period | null,
-  { candidates, isWeak }: { candidates: readonly NamedCause[]; isWeak: (one: NamedCause) => boolean },
+  {
+    candidates,
+    isWeak,
+    ownPeriod,
+  }: { candidates: readonly NamedCause[]; isWeak: (one: NamedCause) => boolean; ownPeriod: Period | undefined },
 ) {
   // Causes that lie wholly outside the period are not searched for.
   const [known = facts] = episodesOf<Period>([facts, ...candidates], Infinity);
@@ -29,9 +36,12 @@ export function effectCoverageOf(
     isHeld: hasOpenedIncident(facts, source.name, source),
     source,
   }));
-  const ranked = seen
-    ? rankCauses(seen, weighed)
-    : weighed.filter(({ source }) => !source.isRemedy).sort((a, b) => Number(a.isWeak) - Number(b.isWeak));
+  const rankWithoutEffect = () => {
+    const all = weighed.filter(({ source }) => !source.isRemedy).sort((a, b) => Number(a.isWeak) - Number(b.isWeak));
+    const fitting = ownPeriod ? rankCauses(ownPeriod, all) : [];
+    return fitting.length > 0 ? fitting : all;
+  };
+  const ranked = seen ? rankCauses(seen, weighed) : rankWithoutEffect();
   return {
     /** 0: the main cause. -1: it does not account for the effect. Takes a copy of a candidate too. */
     placeOf: (one: NamedCause) =>

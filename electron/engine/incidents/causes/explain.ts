@@ -101,7 +101,7 @@ export function analyzePeriod(given: Question, timeZone?: string, incident?: Clo
   const all = findAllCauses(indexed);
   const sources = withRemediesMarked(withSymptomsFolded(all));
   const facts = incident ? indexed : refocused(indexed, sources);
-  const { isOwnCause, isOwnEffect } = ownershipIn(sources, given.subject);
+  const { isOwnCause, isOwnEffect, ownPeriod } = ownershipIn(sources, given.subject, facts.toUnixMs);
   const isOfIncident = (one: ClientEffect) =>
     isOwnEffect(one) &&
     (incident?.crashes?.some((crash) => periodsOverlap(one, widenPeriod(crash, SAMPLE_SKEW_MS))) ?? true);
@@ -109,6 +109,7 @@ export function analyzePeriod(given: Question, timeZone?: string, incident?: Clo
     ? { effects: clientEffectsOf(facts, sources, isOfIncident), findings: sources }
     : notableCauses(facts, sources, isOwnEffect);
   const [effect = null, ...lesser] = notable.effects;
+  const hasForeignEffect = effect === null && ownPeriod !== undefined && clientEffectsOf(facts, sources).length > 0;
   const shifts = findSignalShifts(facts, effect);
   const notableByName = Map.groupBy(notable.findings, ({ name }) => name);
   const isOrdinary = (one: NamedCause) => !notableByName.get(one.name)?.some((other) => periodsOverlap(other, one));
@@ -127,7 +128,7 @@ export function analyzePeriod(given: Question, timeZone?: string, incident?: Clo
     faultOf,
     isWeak,
   } = withFaults(distinct, matter, (one) => isTimely(one) && canExplain(one, effect) && !isBystander(one));
-  const coverage = effectCoverageOf(facts, effect, { candidates: distinct.filter(isCandidate), isWeak });
+  const coverage = effectCoverageOf(facts, effect, { candidates: distinct.filter(isCandidate), isWeak, ownPeriod });
   // Without an effect, a routine event is worth naming only if nothing else happened.
   const hasUnusual = distinct.some((one) => isTimely(one) && !one.cause.isRoutine);
   const isIncidental = ({ cause }: NamedCause) => cause.isRoutine && effect === null && hasUnusual;
@@ -161,18 +162,23 @@ export function analyzePeriod(given: Question, timeZone?: string, incident?: Clo
     ...(opening ? [findingOf(facts, { ...opening, repeats: 0 }, false)] : []),
     ...deletionFindingsIn(facts, found),
   ];
-  const { ruledOut, doubts } = classifyUndetectedCauses(facts, all, effect ?? troubled ?? matter);
+  const { ruledOut, doubts } = classifyUndetectedCauses(facts, { found: all, effect }, effect ?? troubled ?? matter);
+  // Hoarding is a fault in itself.
+  const isBlameless = (one: NamedCause) =>
+    one.name !== 'clientHoarding' && !one.harm && (effect !== null || reasons.length > 0 || !isOwnCause(one));
   const shown = effect && alignedEffect(effect, incident ?? incidentTimesIn(facts, effect));
   const explanation: IncidentExplanation = {
     ...asked,
     verdict: isOpen ? 'unknown' : reasons.length + beside.length > 0 ? 'explained' : 'quiet',
-    sentence: `${describeUnread(suspects)}${incidentSummarySentence(facts, { effect: shown, reasons, beside, isOpen })}`,
+    sentence: `${describeUnread(suspects)}${incidentSummarySentence(facts, { effect: shown, reasons, beside, isOpen, hasForeignEffect })}`,
     report: incidentReportOf(facts, {
       effect: shown,
       otherEffects: effect ? beyond(effect, lesser) : [],
       notable,
       shifts,
       incident,
+      ownPeriod,
+      hasForeignEffect,
       reasons: effect === null ? [...reasons, ...beside] : reasons,
       exits: distinct.filter(
         ({ strength, name, ...period }) =>
@@ -182,7 +188,10 @@ export function analyzePeriod(given: Question, timeZone?: string, incident?: Clo
       isOpen,
     }),
     effect: shown && { ...toPeriod(shown), link: shown.link, text: `${describeEffect(facts, shown)}.` },
-    causes: [...withJointAdvice(facts, reasons), ...found.filter((one) => !explains(one))]
+    causes: [
+      ...withJointAdvice(facts, reasons),
+      ...found.filter((one) => !explains(one)).map((one) => (isBlameless(one) ? withoutClientLimit(one) : one)),
+    ]
       .map(
         (one): CauseFinding => ({
           ...findingOf(facts, consequences.includes(one) ? one : creditedTo(faultOf(one), one), explains(one)),
@@ -203,7 +212,7 @@ export function analyzePeriod(given: Question, timeZone?: string, incident?: Clo
       ...coverage.notKnown,
       ...futurePeriodNotes(facts),
       ...missing,
-      ...(missing.length > 0 && doubts.length === 0
+      ...(missing.length > 0 && ruledOut.length > 0
         ? ['Causes are ruled out only for the recorded part of the period.']
         : []),
       ...doubts,
@@ -211,7 +220,8 @@ export function analyzePeriod(given: Question, timeZone?: string, incident?: Clo
   };
   const sightings = sightingsIn(facts);
   const isUneventful = effect === null && facts.samples.length > 0 && !hasNewTimeouts(facts) && further.length === 0;
-  const isBlank = isUneventful && reasons.length + beside.length === 0;
+  const isOnlyIncident = ownPeriod !== undefined && effect === null && facts.samples.length > 0;
+  const isBlank = (isUneventful || isOnlyIncident) && reasons.length + beside.length === 0;
   // A snapshot or an election is less news than a standby that is behind.
   const isAboutDuty =
     reasons.every(({ cause }) => cause.isRoutine && effect === null) &&
@@ -273,6 +283,16 @@ const NO_REPAIR = advice(
 );
 const creditedTo = (fault: NamedCause | undefined, one: NamedCause & ReportedCause): NamedCause & ReportedCause =>
   fault ? { ...one, remark: 'caused by an injected fault', advice: joinAdvice([NO_REPAIR, one.advice]) } : one;
+
+const WATCH_CLIENT = advice(
+  'The records do not show that this did harm. If it recurs, look at what the clients send.',
+  {
+    kind: 'showClients',
+  },
+);
+/** A limit hurts a client, so it is advised only for a finding that explains something. */
+const withoutClientLimit = (one: NamedCause & ReportedCause): NamedCause & ReportedCause =>
+  asNextStep(one.advice).remedies?.some(({ kind }) => kind === 'limitClient') ? { ...one, advice: WATCH_CLIENT } : one;
 
 function adviceFor(
   { nodes, insteadOfStart }: IndexedIncidentFacts,

@@ -10,7 +10,7 @@ import { type ClientEffect, type NamedCause, nodeSeriesKeys } from './cause.ts';
 import { type SignalShift, signalChangesOf } from './changes.ts';
 import { describeDeletedKeyCount, describeDeletion, massDeletionsIn } from './deletions.ts';
 import { clientExperiencesIn, describeUnnamedClients } from './experience.ts';
-import { type IndexedIncidentFacts, samplesIn } from './facts.ts';
+import { type IndexedIncidentFacts, SAMPLE_SKEW_MS, samplesIn } from './facts.ts';
 import { incidentFiguresOf } from './figures.ts';
 import { type IncidentOverview, incidentOverviewOf, type NotableProblems } from './overview.ts';
 import { type IncidentTimelineInput, incidentTimelineOf } from './timeline.ts';
@@ -29,10 +29,14 @@ interface Findings extends Omit<IncidentTimelineInput, 'period'> {
   readonly notable: NotableProblems;
   readonly shifts: readonly SignalShift[];
   readonly incident?: Period | undefined;
+  /** The time of the one incident that is explained, even if it is open. */
+  readonly ownPeriod: Period | undefined;
+  /** Clients noticed something that is not part of the incident. */
+  readonly hasForeignEffect: boolean;
 }
 
 export function incidentReportOf(facts: IndexedIncidentFacts, findings: Findings): IncidentReport {
-  const { effect, reasons, isOpen } = findings;
+  const { effect, reasons, isOpen, ownPeriod, hasForeignEffect } = findings;
   const same = reasons.filter(({ name }) => name === reasons[0]?.name);
   const [period = null] = effect
     ? [effect.impact ?? effect]
@@ -43,7 +47,7 @@ export function incidentReportOf(facts: IndexedIncidentFacts, findings: Findings
   const otherwise = isOpen ? 'What happened is not fully known' : 'Nothing unusual was recorded';
   const clients = clientExperiencesIn(facts, facts.asked);
   const whatChanged = whatChangedIn(facts, {
-    period: period ?? findings.incident ?? facts.focus,
+    period: period ? fromOnset(period, ownPeriod) : (findings.incident ?? facts.focus),
     reasons,
     clients: clients.map(({ client }) => client),
   });
@@ -63,12 +67,14 @@ export function incidentReportOf(facts: IndexedIncidentFacts, findings: Findings
         )
       : null;
   const titles =
-    largest && !effect
+    largest && !effect && !ownPeriod
       ? [`${describeDeletedKeyCount(largest)} were deleted`]
-      : titlesOf(effect, causes, isPartlyUnrecorded(facts, period ?? facts));
+      : titlesOf(effect, causes, hasForeignEffect || isPartlyUnrecorded(facts, period ?? facts));
   return {
     title: fittingTitle(titles, overview) ?? otherwise,
-    effect: effect?.text ?? (isOpen || isUnrecorded ? 'Not known' : 'None recorded'),
+    effect:
+      effect?.text ??
+      (isOpen || isUnrecorded ? 'Not known' : `None recorded${hasForeignEffect ? ' for this problem' : ''}`),
     cause: capitalized(causes[0] ?? (isOpen ? 'not known' : 'none found')),
     ...(period === null || isUnrecorded
       ? { figures: [] }
@@ -82,6 +88,12 @@ export function incidentReportOf(facts: IndexedIncidentFacts, findings: Findings
   };
 }
 
+/** A trouble can begin well before its main effect or cause. The records date those more exactly than an incident does. */
+const fromOnset = (period: Period, incident: Period | undefined): Period =>
+  incident && period.fromUnixMs - incident.fromUnixMs > SAMPLE_SKEW_MS
+    ? { fromUnixMs: incident.fromUnixMs, toUnixMs: period.toUnixMs }
+    : period;
+
 /** Short descriptions of the main cause, longest first. Empty: none is known. */
 function briefsOf(same: readonly NamedCause[], isOpen: boolean): string[] {
   const [main] = same;
@@ -93,14 +105,14 @@ function briefsOf(same: readonly NamedCause[], isOpen: boolean): string[] {
 }
 
 /** The most informative first. */
-function titlesOf(effect: ClientEffect | null, causes: readonly string[], isPartial: boolean): string[] {
+function titlesOf(effect: ClientEffect | null, causes: readonly string[], mayHaveEffect: boolean): string[] {
   return effect
     ? [
         ...(causes.length > 0 ? causes : ['cause not known']).map((cause) => `${effect.text}: ${cause}`),
         ...causes,
         effect.text,
       ]
-    : causes.flatMap((cause) => (isPartial ? [cause] : [`${cause}; nodes saw no slow or failed write`, cause]));
+    : causes.flatMap((cause) => (mayHaveEffect ? [cause] : [`${cause}; nodes saw no slow or failed write`, cause]));
 }
 
 /** The first of `titles` that leaves room to mention the other problems. */

@@ -21,13 +21,15 @@ export interface IncidentSummaryInput {
   readonly beside: readonly ReportedCause[];
   /** The records are inconclusive. */
   readonly isOpen: boolean;
+  /** Clients noticed something that is not part of the incident. */
+  readonly hasForeignEffect: boolean;
 }
 
 export function incidentSummarySentence(
   facts: IndexedIncidentFacts,
-  { effect, reasons, beside, isOpen }: IncidentSummaryInput,
+  { effect, reasons, beside, isOpen, hasForeignEffect }: IncidentSummaryInput,
 ): string {
-  if (effect === null) return withoutEffect(facts, [...reasons, ...beside], isOpen);
+  if (effect === null) return withoutEffect(facts, [...reasons, ...beside], { isOpen, hasForeignEffect });
   const what = describeEffect(facts, effect);
   // If the leader at the start is unknown, the first one in the records may have been elected afterwards.
   const leaders = effect.cause || !lastLedSampleBefore(facts, effect) ? [] : leadersIn(facts, effect);
@@ -47,7 +49,11 @@ export function incidentSummarySentence(
   return `${what}: ${clauses.flat().join('; ')}.`;
 }
 
-function withoutEffect(facts: IndexedIncidentFacts, found: readonly ReportedCause[], isOpen: boolean): string {
+function withoutEffect(
+  facts: IndexedIncidentFacts,
+  found: readonly ReportedCause[],
+  { isOpen, hasForeignEffect }: Pick<IncidentSummaryInput, 'isOpen' | 'hasForeignEffect'>,
+): string {
   const seen = clauseWriter(facts, null)(found);
   const when = facts.between(facts.asked);
   const isUnrecorded = facts.samples.length === 0;
@@ -62,6 +68,7 @@ function withoutEffect(facts: IndexedIncidentFacts, found: readonly ReportedCaus
   if (seen === '' && deletion)
     return `${describeDeletedKeyCount(deletion)} were deleted ${facts.at(deletion.atUnixMs)}, while the nodes were healthy.`;
   if (seen === '') return `The records show nothing unusual ${when}.`;
+  if (hasForeignEffect) return `The records show that ${seen}.`;
   return `${isUnrecorded ? 'It is unknown whether writes were affected' : 'No node recorded slow or failed writes'}, but ${seen}.`;
 }
 

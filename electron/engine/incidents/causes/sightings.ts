@@ -101,6 +101,7 @@ export function ledBySightings(
     ...explanation,
     ...errorsOf(explanation, sightings),
     verdict: 'unknown',
+    ...(isOfDuty(main) && { ruledOut: [] }),
     sentence: `${describe(sightings, times)} The cause is not known.`,
     causes: explanation.causes.map((one) => ({ ...one, explains: false, isConsequence: false })),
     report: {

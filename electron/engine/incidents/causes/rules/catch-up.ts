@@ -34,7 +34,7 @@ export const catchUpRule: CauseRule = {
     describeWorstValue(
       facts,
       ({ appliedUpTo }) => appliedUpTo,
-      () => 'No node fetched a snapshot or worked through a backlog.',
+      () => 'No node recorded fetching a snapshot from a peer, or catching up with its peers.',
     ),
 };
 

@@ -19,7 +19,8 @@ export const certificatesExpiredRule: CauseRule = {
   find: (facts, name) => [...ofCluster(facts), ...findRefusedClients(facts, name)],
   sign: (facts, name) =>
     signOfRefusals(facts, name, 'an out-of-date certificate') ?? signOfLinkProblem(facts, (flaw) => flaw === 'expired'),
-  against: (facts) => textIfCallsCounted(facts, 'No handshake or probe failed because of an expired certificate.'),
+  against: (facts) =>
+    textIfCallsCounted(facts, 'No node recorded an expired certificate at its client port or its peer port.'),
 };
 
 /** When the node's certificates expire. A node that is down does not say, but the console has copies. */

@@ -404,3 +404,11 @@ test.each([
   expect(explainIncident(facts).report?.timeline.map(({ text }) => text)).toContain(`ops@desk ran "Block ${name}".`);
   expect(JSON.stringify(redactedFacts(facts).acts)).not.toContain(name);
 });
+
+test('the post-mortem does not advise limiting a client whose load does not explain the incident', () => {
+  suffer([1], { okCalls: 3000, commitP99Ms: 400 });
+  record(30, [sent('batch', 'KV/Put', { calls: { ok: 30_000 } })]);
+  expect(advised()).toEqual([expect.stringContaining('limitClient batch')]);
+  Object.assign(facts, { subject: { kind: 'backup', beganAtUnixMs: at(18), endedAtUnixMs: at(35) } });
+  expect([explainIncident(facts).causes[0]?.cause, advised()]).toEqual(['clientsLoad', []]);
+});

@@ -76,7 +76,7 @@ export const clientHoardingRule: CauseRule = {
       );
     });
     return isRecorded
-      ? 'No client held a large part of the capacity for watches, leases, connections or buffers.'
+      ? 'No node recorded a client that held a large part of the capacity for watches, leases, connections or buffers.'
       : null;
   },
 };

@@ -72,7 +72,7 @@ export const clientPortBlockedRule: CauseRule = {
         (one) => one.state === 'ok' && one.by !== node && periodsOverlap(one, facts),
       ),
     )
-      ? 'Each client port responded to probes from its peers. The paths from other networks are not monitored.'
+      ? 'No probe between the nodes found a client port blocked. The paths from other networks are not monitored.'
       : null,
 };
 

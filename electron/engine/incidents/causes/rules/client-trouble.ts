@@ -52,7 +52,7 @@ interface Trouble {
   readonly describe: (
     facts: IndexedIncidentFacts,
     rise: Rise,
-  ) => string | Pick<DetectedCause, 'text' | 'advice'> | null;
+  ) => string | Pick<DetectedCause, 'text' | 'remark' | 'advice'> | null;
   readonly symptomOf?: DetectedCause['symptomOf'];
   /** The times in which the counters rise for other reasons. */
   readonly ignoredIn?: (facts: IndexedIncidentFacts) => Period[];
@@ -180,7 +180,10 @@ export const clientCauseRules = {
         if ((newRefusalRate * periodMs(rise)) / 1000 > Math.max(MIN_ABANDONED, abandoned)) return null;
         return totalRateIn(facts, rise, signsOfLoss) < MIN_LOSS_RATE
           ? null
-          : 'packets were lost between clients and nodes';
+          : {
+              text: 'the hosts retransmitted or reordered more TCP segments than usual',
+              remark: 'packets may have been lost between clients and nodes',
+            };
       },
     }),
     losesRequests: true,

@@ -143,7 +143,7 @@ export const clientsLoadRule: CauseRule = {
     facts.nodes.every(({ samples }) => (lowerQuartile(samples, requests) ?? 0) < 2 * FLOOD.perSecond)
       ? describeWorstValue(facts, requests, (rate) => {
           const most = `${Math.round(rate)} requests of all kinds and ${formatBytes(highest(facts.samples, clientBytes) ?? 0)} per second`;
-          return `Commits did not slow down after a rise in load; a node handled at most ${most}.`;
+          return `A node handled at most ${most}.`;
         })
       : null,
 };

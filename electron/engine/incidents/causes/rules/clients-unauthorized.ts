@@ -7,5 +7,6 @@ export const clientsUnauthorizedRule: CauseRule = {
   explainsNothing: true,
   find: findRefusedClients,
   sign: (facts, name) => signOfRefusals(facts, name, "a client's credentials"),
-  against: (facts) => textIfCallsCounted(facts, 'No client was repeatedly refused because of its user or certificate.'),
+  against: (facts) =>
+    textIfCallsCounted(facts, "No node counted repeated refusals of a client's password, permissions or certificate."),
 };

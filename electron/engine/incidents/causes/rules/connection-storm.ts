@@ -40,7 +40,7 @@ export const connectionStormRule: CauseRule = {
     describeWorstValue(
       facts,
       ({ connections }) => connections,
-      (count) => `No burst of new connections slowed the nodes down; a node had at most ${count}.`,
+      (count) => `No node recorded more client connections than ${count}.`,
     ),
 };
 

@@ -50,7 +50,8 @@ export const cpuStarvedRule: CauseRule = {
     describeWorstValue(
       facts,
       deniedCpuMs,
-      (ms) => `No node lacked CPU for several seconds. The longest wait within a sample was ${durationText(ms)}.`,
+      (ms) =>
+        `No node recorded a lack of CPU for several seconds. The longest wait within a sample was ${durationText(ms)}.`,
     ),
 };
 

@@ -44,7 +44,7 @@ export const diskFullRule: CauseRule = {
     describeWorstValue(
       facts,
       ({ diskUsedRatio }) => diskUsedRatio,
-      (ratio) => `Every log had enough space; the fullest disk was ${percentText(ratio)} used.`,
+      (ratio) => `No node recorded a full disk; the fullest was ${percentText(ratio)} used.`,
     ),
 };
 

@@ -19,5 +19,5 @@ export const failoverRule: CauseRule = {
     // Another console or a client can also move the leadership.
     leadersIn(facts, facts).length > 1
       ? null
-      : 'The leader did not change, and this console did not request a failover.',
+      : 'No node recorded a change of leader, and this console did not request a failover.',
 };

@@ -64,6 +64,6 @@ export const historyCompactedRule: CauseRule = {
         (sample) => hasClientDetails(sample) && (!sample.rejectedCalls || itemsDuring(traffic, sample).length > 0),
       ),
     )
-      ? 'No watch or read asked for a compacted revision.'
+      ? 'No node recorded a client that kept asking for a compacted revision.'
       : null,
 };

@@ -39,7 +39,9 @@ export const largePacketsLostRule: CauseRule = {
     linkProblemsOf(facts).some((one) => one.flaw === 'largePackets' && periodsOverlap(one, facts)),
   against: (facts) =>
     // A stall leaves this cause possible: only a new handshake tests the path, and a short stall triggers no handshake.
-    signOfLinkInterruption(facts) === null ? textIfLinksKnown(facts, 'No link between running nodes stalled.') : null,
+    signOfLinkInterruption(facts) === null
+      ? textIfLinksKnown(facts, 'No node recorded a stalled link to a running peer.')
+      : null,
 };
 
 /** A link between two followers may never carry a large message, but their probes of each other's client port do. */

@@ -78,5 +78,5 @@ export const linkCutRule: CauseRule = {
   isFoundAsAnother: hasLinkProblems,
   sign: signOfLinkInterruption,
   against: (facts) =>
-    peerReportsIn(facts).length === 0 ? null : 'No link stayed silent while both of its ends were running.',
+    peerReportsIn(facts).length === 0 ? null : 'No node recorded a lasting silence of a running peer.',
 };

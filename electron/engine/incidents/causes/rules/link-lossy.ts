@@ -107,5 +107,5 @@ export const linkLossyRule: CauseRule = {
   isFoundAsAnother: (facts) => hasLinkProblems(facts) || hasLinkCuts(facts),
   sign: (facts) => signOfLinkInterruption(facts) ?? signOfHostProblem(facts, ['network']),
   against: (facts) =>
-    peerReportsIn(facts).length === 0 ? null : 'No working link repeatedly lost or delayed heartbeats.',
+    peerReportsIn(facts).length === 0 ? null : 'No node recorded a lasting loss of heartbeats from a running peer.',
 };

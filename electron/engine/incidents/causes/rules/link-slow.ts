@@ -96,6 +96,6 @@ export const linkSlowRule: CauseRule = {
   against: (facts) => {
     const medians = directedLinksOf(facts).map(({ reports }) => median(itemsDuring(reports, facts), tripMs));
     if (medians.length === 0 || medians.includes(null)) return null;
-    return `No link was slower than usual; the median round trip of the slowest link took ${durationText(highest(medians, (ms) => ms))}.`;
+    return `The median round trip of the slowest link took ${durationText(highest(medians, (ms) => ms))}.`;
   },
 };

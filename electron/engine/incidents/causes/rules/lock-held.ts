@@ -42,7 +42,7 @@ export const lockHeldRule: CauseRule = {
     textIfNoClientEvents(
       facts,
       ['abandonedLockWaits', 'failedComparisons'],
-      'No client waited for a lock, or failed to take one. Elections are not counted.',
+      'No node recorded a long wait for a lock, or a failed attempt to take one. Elections are not counted.',
     ),
 };
 

@@ -30,6 +30,6 @@ export const majorityGoneRule: CauseRule = {
   },
   against: (facts) =>
     facts.samples.some(({ hasQuorum }) => hasQuorum)
-      ? 'The cluster never lost its majority for more than a moment.'
+      ? 'The records show no lasting time in which half of the nodes were down, paused or cut off.'
       : null,
 };

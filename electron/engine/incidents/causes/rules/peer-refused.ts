@@ -66,5 +66,5 @@ export const peerRefusedRule: CauseRule = {
       };
     }),
   sign: (facts) => signOfLinkProblem(facts, isLinkRefusal),
-  against: (facts) => textIfLinksKnown(facts, 'No node refused the certificate, identity or data of a peer.'),
+  against: (facts) => textIfLinksKnown(facts, 'No node recorded refusing the certificate, identity or data of a peer.'),
 };

@@ -63,7 +63,7 @@ export const quotaReachedRule: CauseRule = {
       };
     }),
   against: ({ samples }) =>
-    samples.some(({ isMemoryShort }) => isMemoryShort === 0) ? 'Every node stayed below its quota.' : null,
+    samples.some(({ isMemoryShort }) => isMemoryShort === 0) ? 'No node recorded that it had reached its quota.' : null,
 };
 
 function quotaBefore({ samples }: NodeIncidentFacts, period: Period): number {

@@ -29,7 +29,8 @@ export const exitCauseRules = {
   hostRestarted: {
     find: (facts) => findExitCauses(facts, 'hostRestarted'),
     // After an exit with an error, the record does not say whether the host also restarted.
-    against: (facts) => (hasFailedNodeRun(facts) ? null : 'No host changed its boot ID.'),
+    against: (facts) =>
+      hasFailedNodeRun(facts) ? null : 'No node recorded that a restart of its host had ended its run.',
   },
   outOfMemory: {
     find: (facts) =>
@@ -46,7 +47,7 @@ export const exitCauseRules = {
   diskFailed: {
     find: (facts) => [...findExitAndAlarmCauses(facts, 'diskFailed'), ...facts.nodes.flatMap(readOnlyDisk)],
     sign: (facts) => signOfHostProblem(facts, ['drive', 'array']),
-    against: (facts) => textIfExitsKnown(facts, 'No node encountered a disk error or a read-only file system.'),
+    against: (facts) => textIfExitsKnown(facts, 'No node reported a disk error or a read-only file system.'),
   },
   outOfDescriptors: {
     find: (facts) => [
@@ -55,7 +56,10 @@ export const exitCauseRules = {
     ],
     against: (facts) => textIfExitsKnown(facts, 'No node exited or raised an alarm for lack of file descriptors.'),
   },
-  filesUnusable: reported(textIfExitsKnown, 'No node failed to load its key, certificates or configuration.'),
+  filesUnusable: reported(
+    textIfExitsKnown,
+    'No node reported that it could not load its key, certificates or configuration.',
+  ),
   dataLost: {
     find: (facts) => findExitAndAlarmCauses(facts, 'dataLost'),
     against: (facts) =>
@@ -67,7 +71,7 @@ export const exitCauseRules = {
   },
   crashed: {
     find: (facts) => findExitCauses(facts, 'crashed'),
-    against: (facts) => textIfExitsKnown(facts, 'No node crashed.'),
+    against: (facts) => textIfExitsKnown(facts, 'No node recorded a crash.'),
   },
   failed: {
     find: (facts) => findExitCauses(facts, 'failed'),

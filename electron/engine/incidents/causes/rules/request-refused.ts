@@ -13,7 +13,7 @@ export const requestRefusedRule: CauseRule = {
     signOfRefusals(facts, name, 'a request or connection') ??
     (facts.samples.some((one) => one.limitedCalls) ? 'a limit refused a request' : null),
   against: (facts) =>
-    textIfCallsCounted(facts, 'No request or connection was repeatedly refused as too large, too many or invalid.'),
+    textIfCallsCounted(facts, 'No node counted repeated refusals of requests as too large, too many or invalid.'),
 };
 
 /** A limit is intended, so it weighs less than the problem that it was set against. */

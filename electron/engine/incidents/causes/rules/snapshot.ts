@@ -29,5 +29,5 @@ export const snapshotCauseRule: CauseRule = {
         facts.nowUnixMs - atUnixMs < RUNNING_MS && (commitP99Ms ?? 0) >= SLOW_COMMIT_THRESHOLD_MS.atLeast,
     )
       ? null
-      : textIfExitsKnown(facts, 'No node finished a snapshot.'),
+      : textIfExitsKnown(facts, 'No node recorded that it had written a snapshot.'),
 };
