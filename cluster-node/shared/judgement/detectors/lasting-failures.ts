@@ -13,6 +13,8 @@ export const REFUSAL_OVERLAP_MS = 2000;
 export const MIN_REPEATED_FAILURES = 3;
 /** Up to this many denied commands may be an administrator's typos. */
 export const MAX_TYPOS = 6;
+/** A port scan ends sooner than this. */
+export const PORT_SCAN_MS = 60_000;
 /** Failures with no success between them last if the first and the last are this far apart. */
 const UNBROKEN_MS = 3000;
 /** Failures among successes also happen in a healthy cluster, such as when a client restarts. They last from here on. */

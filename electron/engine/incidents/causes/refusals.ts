@@ -6,8 +6,6 @@ import {
   callOutcomes,
   type HandshakeRefusal,
   handshakeRefusals,
-  isConsoleClient,
-  sumCounts,
   type ApiUsage,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import {
@@ -24,7 +22,6 @@ import type { CauseName } from '../../../../cluster-node/shared/judgement/causes
 import {
   type RequestRefusalDescription,
   requestRefusalDescriptions,
-  harmlessHandshakeNote,
 } from '../../../../cluster-node/shared/judgement/causes/refusals.ts';
 import {
   arePersistent,
@@ -32,6 +29,7 @@ import {
   MAX_TYPOS,
   MIN_REPEATED_FAILURES,
   PERSISTENT_FAILURES,
+  PORT_SCAN_MS,
 } from '../../../../cluster-node/shared/judgement/detectors/lasting-failures.ts';
 import type { Period } from '../../../contract/basics/period.ts';
 import { episodesOf, itemsDuring, periodMs, toPeriod, widenPeriod } from '../../../shared/periods.ts';
@@ -40,7 +38,7 @@ import { isTrafficFromBacklog } from './backlog.ts';
 import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from './cause.ts';
 import { dominantTrafficSource, trafficInPeriod } from './culprits.ts';
 import { hasServiceDropped } from './experience.ts';
-import { type IndexedIncidentFacts, type NodeIncidentFacts, type TimedSample, TRAFFIC_WINDOW_MS } from './facts.ts';
+import { type IndexedIncidentFacts, type NodeIncidentFacts, type TimedSample } from './facts.ts';
 import {
   admittedCalls,
   clientDemandOf,
@@ -88,7 +86,7 @@ export const findRefusedClients: CauseRule['find'] = (facts, cause) =>
 /** `what` names what was refused. */
 export function signOfRefusals({ samples }: IndexedIncidentFacts, cause: CauseName, what: string): string | null {
   const count = total(refusalsFor(cause), ([kind, { isCommon }]) =>
-    isCommon ? 0 : total(samples, (sample) => refusedIn(sample, kind)),
+    isCommon || kind === 'protocol' ? 0 : total(samples, (sample) => refusedIn(sample, kind)),
   );
   return count > 0 ? `the nodes refused ${what} ${occurrenceCountText(count)}` : null;
 }
@@ -124,6 +122,8 @@ function findRefusals(
   return refusalEpisodes(facts, kind).flatMap(({ count, isLasting, ...episode }) => {
     if (!isLasting && count < (demand?.resource === 'requests' ? MIN_REPEATED_FAILURES : PERSISTENT_FAILURES.count))
       return [];
+    // Clients also hang up when they time out or exit, so only a node's verdict shows more than that.
+    if (!isLasting && kind === 'aborted') return [];
     if (!isLasting && kind === 'denied' && count <= MAX_TYPOS) return [];
     const traffic = trafficInPeriod(facts.nodes, episode);
     const reason =
@@ -138,11 +138,7 @@ function findRefusals(
     if (isCommon && !isLasting && (who === null || !isSteady)) return [];
     const isEveryone = !wereOthersServed(facts, episode);
     const mayBeStranger = ANONYMOUS.has(kind) && !hasServiceDropped(facts, episode);
-    const isSpare =
-      kind === 'aborted' &&
-      !isLasting &&
-      !isEveryone &&
-      wasServedMeanwhile(facts, episode, traffic.clients.filter(countOf));
+    if (kind === 'protocol' && !isLasting && mayBeStranger && periodMs(episode) < PORT_SCAN_MS) return [];
     const fix = adviceForDominantMethod(traffic, countOf) ?? flood?.fix;
     const evidence = facts.nodes.flatMap((node) => {
       const own = total(itemsDuring(node.samples, episode), countIn);
@@ -151,12 +147,13 @@ function findRefusals(
         ? []
         : chartEvidence(episode, series, `${node.name} counted "${counted}" ${occurrenceCountText(own)}.`);
     });
-    const found = { ...toPeriod(episode), nodes: [], evidence, symptomOf };
-    if (isSpare)
-      return { ...found, ...harmlessHandshakeNote, text: `${who} aborted its handshake ${occurrenceCountText(count)}` };
+    const happened = kind === 'aborted' ? 'aborted a handshake' : `${who === null ? 'were' : 'was'} refused`;
     return {
-      ...found,
-      text: `${who ?? 'clients'} ${who === null ? 'were' : 'was'} refused ${occurrenceCountText(count)}${what}`,
+      ...toPeriod(episode),
+      nodes: [],
+      evidence,
+      symptomOf,
+      text: `${who ?? 'clients'} ${happened} ${occurrenceCountText(count)}${what}`,
       remark: why,
       ...(brief && { briefs: [brief] }),
       harm:
@@ -195,15 +192,6 @@ function refusedFlooder({ nodes }: IndexedIncidentFacts, period: Period, outcome
 }
 
 type Client = ClientTraffic['clients'][number];
-
-/** The traffic lists at the period's edges have calls from before and after it, so they count only if there are no others. */
-function wasServedMeanwhile({ nodes }: IndexedIncidentFacts, period: Period, refused: readonly Client[]): boolean {
-  const inner = periodMs(period) > 2 * TRAFFIC_WINDOW_MS ? widenPeriod(period, -TRAFFIC_WINDOW_MS) : period;
-  const served = trafficInPeriod(nodes, inner).clients.filter(
-    (one) => !isConsoleClient(one) && sumCounts(one.calls) > 0,
-  );
-  return refused.every(({ address }) => served.some((one) => one.address === address));
-}
 
 function wereOthersServed({ nodes }: IndexedIncidentFacts, period: Period): boolean {
   // The first and the last second have calls from before and after.

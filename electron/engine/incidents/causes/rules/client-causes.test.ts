@@ -215,10 +215,10 @@ test('the post-mortem blames expired certificates even if health probes noticed 
   expect(named()).toEqual(['certificatesExpired']);
 });
 
-test('the post-mortem reports no effect on clients for aborted TLS handshakes of a client that is otherwise served', () => {
+test('the post-mortem reports neither an effect nor a cause for aborted TLS handshakes that no node found lasting', () => {
   suffer(slots, { abortedHandshakes: 2 });
   called({ ok: 30 }, { refusedHandshakes: { aborted: 60 } });
-  expect(explainIncident(facts)).toMatchObject({ effect: null, report: { cause: 'Handshakes aborted' } });
+  expect(explainIncident(facts)).toMatchObject({ effect: null, causes: [] });
 });
 
 test('the post-mortem names the one client whose certificate has expired', () => {

@@ -258,14 +258,17 @@ test("the post-mortem does not take a host's TCP retransmissions around two outa
 });
 
 test.each([
-  ['while the usual clients are served', {}, {}, ['Some connections failed', 'unknown']],
-  ['at an idle cluster', { okCalls: 0, servedClients: 0 }, {}, ['Some connections failed', 'unknown']],
+  ['while the usual clients are served', {}, {}, ['None recorded', undefined]],
+  ['at an idle cluster', { okCalls: 0, servedClients: 0 }, {}, ['None recorded', undefined]],
   ['in place of the usual requests', {}, { okCalls: 0, servedClients: 0 }, ['No client was served', '20 s']],
-])('failed non-TLS connections %s are an outage only if fewer clients are served', (_, always, meanwhile, wanted) => {
-  for (const { samples } of facts.nodes)
-    for (const [second, sample] of samples.entries())
-      Object.assign(sample, always, second > 20 && second <= 40 && meanwhile);
-  set({ protocolHandshakes: 1 });
-  const { report } = explainIncident(facts);
-  expect([report?.effect, report?.figures[0]?.value]).toEqual(wanted);
-});
+])(
+  'a short spell of non-TLS connections %s has an effect only if fewer clients are served',
+  (_, always, meanwhile, wanted) => {
+    for (const { samples } of facts.nodes)
+      for (const [second, sample] of samples.entries())
+        Object.assign(sample, always, second > 20 && second <= 40 && meanwhile);
+    set({ protocolHandshakes: 1 });
+    const { report } = explainIncident(facts);
+    expect([report?.effect, report?.figures[0]?.value]).toEqual(wanted);
+  },
+);
