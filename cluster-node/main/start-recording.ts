@@ -34,6 +34,8 @@ export function startFlightRecording(
   const deletions = new MassDeletionMonitor((revision) => revisionStampOf(port, revision));
   const events: RecorderSamplerDeps['events'] = (nowMs) => {
     const found = deletions.observe(port.machine, nowMs);
+    const { clients } = meters.tally;
+    if (found) clients.missingKeys.deleted(found.deletion, clients.nowMs() - found.ms, clients.nowMs());
     return found ? [{ kind: 'massDeletion', text: `saw ${found.deletion.keys} keys deleted`, ...found }] : [];
   };
   const growth = new StorageGrowthMonitor(loaded.config.autoCompaction);

@@ -1,6 +1,11 @@
 /** Records which clients and duties keep failing, with their last errors. Samples have no room for names and texts. */
 import { type DutyFailure, FAILURE_REPEAT_MS } from '../../shared/contract/calls/recording.ts';
-import { type ClientServiceReport, isUnanswered, lastingFailuresIn } from '../../shared/contract/clients/serving.ts';
+import {
+  type ClientLockout,
+  type ClientServiceReport,
+  isUnanswered,
+  lastingFailuresIn,
+} from '../../shared/contract/clients/serving.ts';
 import type { FlightRecorder, NewRecorderEvent } from './recorder.ts';
 
 /** A failure whose error has changed is recorded again after this long. */
@@ -29,7 +34,7 @@ export class LastingFailureLog {
       if (!isUnanswered(lockout.failure) || serving.refused?.includes(lockout))
         events.set(`${lockout.failure} ${lockout.client}`, {
           kind: 'clientFails',
-          text: `saw the requests of ${lockout.client} fail again and again`,
+          text: sightingOf(lockout),
           lockout,
         });
     for (const duty of duties) {
@@ -49,6 +54,12 @@ export class LastingFailureLog {
       this.#recorder.event(event);
     }
   }
+}
+
+function sightingOf({ client, failure }: ClientLockout): string {
+  if (failure === 'unreachable') return `got no reply on a connection of ${client}`;
+  if (failure === 'keysMissing') return `saw the reads of ${client} find no key after a deletion`;
+  return `saw the requests of ${client} fail again and again`;
 }
 
 const errorIn = ({ lockout, duty, text }: NewRecorderEvent) => (lockout ?? duty)?.lastError ?? text;

@@ -15,10 +15,12 @@ import { createCallerResolver, hasRequireLeaderHeader, isAnonymous } from './ide
 import type { IdentifiedCall, GrpcMethods, BidiStream } from './identity/identified-call.ts';
 import { withPermissionChecks } from './identity/permission-checks.ts';
 import { AuthTokens } from './identity/tokens.ts';
+import { readTcpTables } from './limits/dead-connections.ts';
 import { FairSharing } from './limits/fair-sharing.ts';
 import { OpenBidiCalls } from './limits/open-bidi-calls.ts';
 import { OpenConnections } from './limits/open-connections.ts';
 import type { ClientServerLimits } from './limits/server-limits.ts';
+import { UnreachableClientDetector } from './limits/unreachable-clients.ts';
 import { isInService } from './services/health/health-service.ts';
 import { serviceMethods } from './services/method-table.ts';
 import { BidiCall } from './transport/grpc/bidi-call.ts';
@@ -88,7 +90,14 @@ export function createRequestPipeline(
     hasRequireLeaderHeader(headers) && !hasLeader() ? etcdErrors.noLeader : null;
   backend.meter.queuedRequests = () => sharing.queuedRequests;
   backend.meter.holdings = () => sumResourceUse([...accounts.holdings(), ...sharing.leases.holdings()]);
+  const unreachable = new UnreachableClientDetector({
+    rhythms: backend.meter.rhythms,
+    connections: () => openConnections.ofCallers(),
+    readTcpTables,
+  });
+  backend.meter.unreachableClients = () => unreachable.read();
   backend.meter.everySecond.add(() => {
+    void unreachable.poll(backend.meter.nowMs());
     for (const stream of backend.watches.blockedStreams)
       if (stream instanceof BidiCall) (stream as BidiStream).counted.note('watchLagSeconds');
   });

@@ -113,6 +113,12 @@ export class ServingMonitor {
     const expiringCertificates = clients.certificates.expiring();
     const refusal = mainClientRefusalIn(counted);
     const failures = clients.lockouts.report(clients.nowMs(), { refusal: refusal?.reason });
+    const refused = [
+      ...clients.unreachableClients(),
+      ...(failures.refused ?? []),
+      ...clients.missingKeys.read(clients.nowMs()),
+    ];
+    const unserved = clients.unservedClients();
     const standbysWithoutReceivers = this.#deps.port.outdatedStandbys.names();
     // A node that has just started knows no clients, so only an empty store proves that no client was ever served.
     const isUnused = counted.servedMsAgo === null && this.#revision <= 1;
@@ -126,6 +132,8 @@ export class ServingMonitor {
       refusesPuts: this.#refusesPuts(),
       stalledMs: this.#stall.stalledMs,
       ...failures,
+      ...(refused.length > 0 && { refused }),
+      ...(unserved.length > 0 && { unserved }),
       ...(expiringCertificates.length > 0 && { expiringCertificates }),
       ...(this.#largeHolders.length > 0 && { largeHolders: this.#largeHolders }),
       ...(standbysWithoutReceivers.length > 0 && { standbysWithoutReceivers }),

@@ -1,6 +1,7 @@
 /** Derives findings from a node's own report and the reports of the members that it reaches. */
 
 import type { CapacitySettings } from '../../shared/contract/cluster/cluster-settings.ts';
+import { clientName } from '../../shared/contract/clients/client-calls.ts';
 import { isMajority } from '../../shared/contract/cluster/configuration.ts';
 import { isStoppedByAlarm } from '../../shared/contract/common/alarms.ts';
 import { type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
@@ -9,6 +10,7 @@ import type { LocatedError } from '../../shared/contract/common/last-error.ts';
 import type { NodeExitDetails } from '../../shared/contract/common/error-kinds.ts';
 import { backupAlertIn } from '../../shared/contract/services/backups.ts';
 import { adviceOnDiagnosis } from '../../shared/judgement/causes/diagnosis.ts';
+import { describeAffectedClients } from '../../shared/judgement/client-words.ts';
 import { nodeNameLookup } from '../../shared/judgement/condition.ts';
 import { type HealthEvidence, type NodeEvidence, nodeStrainOf } from '../../shared/judgement/evidence.ts';
 import { describeFindingCause, describeMainCause, mainCauseOf } from '../../shared/judgement/headline.ts';
@@ -92,7 +94,7 @@ export function alertFindingsOf(known: ClusterVitals): AlertFindings {
   return {
     found: healthProblemsOf(verdict, findings)
       .filter(({ kind }) => kind === 'host' || !isReportedByPeers(verdict, known))
-      .flatMap((trouble) => byClient(placed(trouble, verdict, known), verdict)),
+      .flatMap((trouble) => byClient(withUnservedClients(placed(trouble, verdict, known), known), verdict)),
     returned: returnedNodesIn(known),
     isServed: hasQuorum === true && verdict.level !== 'bad',
     isUnknown: (alert) =>
@@ -210,6 +212,14 @@ function byClient(trouble: LocatedHealthProblem, { findings, situation }: Health
   const others = situation.clients.findings.filter((one) => !own.some(({ ofClients }) => ofClients === one));
   const news = others.flatMap(({ client }) => client ?? []);
   return [...(others.length > 0 ? [{ ...trouble, news }] : []), ...own.map(({ problem }) => problem)];
+}
+
+/** The names are no news, because the clients of an outage keep changing. */
+function withUnservedClients(trouble: LocatedHealthProblem, { reports }: ClusterVitals): LocatedHealthProblem {
+  if (!isOutage(trouble) && trouble.condition !== 'clientsImpaired') return trouble;
+  const names = [...reports.values()].flatMap(({ serving }) => serving.unserved ?? []).map(clientName);
+  const unnamed = names.filter((name) => !trouble.text.includes(name));
+  return { ...trouble, text: [trouble.text, ...describeAffectedClients(unnamed)].join(' ') };
 }
 
 function placed(trouble: HealthProblem, verdict: HealthVerdict, known: ClusterVitals): LocatedHealthProblem {

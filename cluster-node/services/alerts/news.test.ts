@@ -129,3 +129,42 @@ test.each([
     ['orders has no quorum, or a node is cut off', cause],
   ]);
 });
+
+const shop = { address: '10.0.0.9', certificate: 'shop', user: null };
+const cutOff = {
+  ...CALM_VITALS.serving,
+  refused: [{ client: 'shop at 10.0.0.9', failure: 'unreachable' as const, names: shop }],
+};
+
+test('clients that are cut off from every node get one alert that names them and guesses no cause', async () => {
+  const site = await calm(3);
+  for (const slot of [1, 2, 3]) site.extras.set(slot, { serving: cutOff });
+  await site.run(20);
+  expect(notices(site).map(({ alert }) => [alert.condition, alert.advice, alert.text])).toEqual([
+    ['clientsImpaired', undefined, expect.stringMatching(/fallen silent.* include shop at 10.0.0.9\.$/)],
+  ]);
+});
+
+test('clients that are cut off from some nodes get no alert while another node serves clients', async () => {
+  const site = await calm(3);
+  for (const slot of [1, 2]) site.extras.set(slot, { serving: cutOff });
+  site.extras.set(3, { serving: { ...CALM_VITALS.serving, servedMsAgo: 500 } });
+  await site.run(120);
+  expect(notices(site)).toEqual([]);
+});
+
+test('a client that misses deleted keys gets an alert that advises undoing the deletion', async () => {
+  const site = await calm(3);
+  site.extras.set(2, { serving: { ...CALM_VITALS.serving, refused: [{ client: 'portal', failure: 'keysMissing' }] } });
+  await site.run(20);
+  expect(notices(site).map(({ alert }) => [alert.advice?.text, alert.text])).toEqual([
+    [expect.stringContaining('synod kv undo'), expect.stringMatching(/^portal .* finds none/)],
+  ]);
+});
+
+test('the alert of an outage names the clients whose requests have failed', async () => {
+  const site = await calm(1);
+  site.extras.set(1, { serving: { ...CALM_VITALS.serving, refusesPuts: true, unserved: [shop] } });
+  await site.run(20);
+  expect(notices(site).map(({ alert }) => alert.text)).toEqual([expect.stringContaining('include shop at 10.0.0.9.')]);
+});

@@ -13,6 +13,7 @@ import {
   clientServiceReportIn,
   isIntended,
   isUnanswered,
+  lastingFailuresIn,
 } from '../contract/clients/serving.ts';
 import {
   type ClientFinding,
@@ -21,7 +22,7 @@ import {
   CONSOLE_MEMBER_SLOT,
   type ConsoleProbePath,
 } from '../contract/clients/client-service.ts';
-import { REFUSAL_OVERLAP_MS } from './detectors/lasting-failures.ts';
+import { CLIENT_RETRY_GAP_MS, REFUSAL_OVERLAP_MS } from './detectors/lasting-failures.ts';
 
 export interface ServingNode {
   readonly memberSlot: number;
@@ -60,7 +61,8 @@ export function judgeClientService(
     refusedPuts(nodes),
     stall(nodes),
     timedOutWrites(nodes),
-    failingClients(nodes, (failure) => !isIntended(failure) && !isUnanswered(failure)),
+    unreachableClients(nodes),
+    failingClients(nodes, (failure) => !isIntended(failure) && !isUnanswered(failure) && failure !== 'unreachable'),
     strandedClients(nodes.length > 0 ? leaderless : []),
     refusedClients(nodes, servedMsAgo),
   ].toSorted((a, b) => Number(b.isStopped) - Number(a.isStopped));
@@ -188,6 +190,7 @@ const kindOfFailure: Readonly<Partial<Record<ClientLockout['failure'], ClientFin
   turnedAway: 'turnedAway',
   overloaded: 'overloaded',
   internal: 'internal',
+  keysMissing: 'keysMissing',
 };
 
 function failingClients(nodes: readonly ServingNode[], counts: (failure: ClientLockout['failure']) => boolean): Judged {
@@ -212,6 +215,24 @@ function failingClients(nodes: readonly ServingNode[], counts: (failure: ClientL
       });
     }
   return { findings: [...findings.values()], isStopped: false };
+}
+
+/**
+ * A node that still serves its clients shows that the silent ones have moved there, or are a few among many. One silent
+ * host may just be switched off, so the other nodes must then have had no clients for longer.
+ */
+function unreachableClients(nodes: readonly ServingNode[]): Judged {
+  const silentAt = ({ report }: ServingNode) =>
+    lastingFailuresIn(report).filter(({ failure }) => failure === 'unreachable');
+  const silent = nodes.flatMap(silentAt);
+  const addresses = new Set(silent.flatMap(({ names }) => names?.address ?? []));
+  const unusedMs = addresses.size > 1 ? CLIENT_RETRY_GAP_MS : STILL_WORKING_MS;
+  const cutOff = nodes.filter((node) => silentAt(node).length > 0);
+  const isAnyUsed = nodes.some((node) => !cutOff.includes(node) && (node.report?.servedMsAgo ?? Infinity) <= unusedMs);
+  const clients = [...new Set(silent.flatMap(({ client, names }) => (names ? client : [])))];
+  const details = { clients, lastError: silent[0]?.lastError };
+  const findings = isAnyUsed ? [] : findingAt('unreachable', cutOff).map((one) => ({ ...one, ...details }));
+  return { findings, isStopped: false };
 }
 
 /** Clients that keep calling a node that has no leader. A lasting refusal counts even if it names no client. */

@@ -17,7 +17,13 @@ interface Words {
   readonly runbook?: Runbook;
 }
 
-const failures = { ...callOutcomes, ...handshakeRefusals };
+const failures = {
+  ...callOutcomes,
+  ...handshakeRefusals,
+  unreachable: { text: 'no reply' },
+  keysMissing: { text: 'no key found' },
+};
+const MAX_NAMED_CLIENTS = 5;
 const cannotConnect = ['Clients cannot connect.', 'Some clients cannot connect.'] as const;
 const refused = ['Clients are refused.', 'Some clients are refused.'] as const;
 const unanswered = ['Clients get no responses.', 'Some clients get no responses.'] as const;
@@ -71,6 +77,15 @@ const words: Readonly<Record<ClientFinding['kind'], Words>> = {
     headlines: [refused[0], refused[0]],
     reason: (at) => `Clients call ${at}, which is a standby or frozen`,
   },
+  unreachable: {
+    headlines: ['Clients have fallen silent.', 'Clients have fallen silent.'],
+    reason: (at) =>
+      `Clients that were calling ${at} steadily have fallen silent, and their open connections get no reply: a firewall or the network blocks them, or their hosts are down`,
+  },
+  keysMissing: {
+    headlines: ['Some reads find no key.', 'Some reads find no key.'],
+    reason: (at) => `Reads at ${at} find no key since a large deletion`,
+  },
   putsRefused: {
     headlines: ['Puts are refused.', 'Some puts are refused.'],
     reason: (at) => `Puts are refused at ${at} because of an alarm, the quota or an unfinished restore or recovery`,
@@ -87,13 +102,14 @@ export function clientServiceHeadline({ state, findings: [first] }: ClientServic
   return first === undefined ? null : words[first.kind].headlines[state === 'stopped' ? 0 : 1];
 }
 
-/** One sentence. */
 export function describeClientFinding(finding: ClientFinding, nameOf: (slot: number) => string): string {
   const { kind, memberSlots, seenBy, client, failure, rejection, isPartial, mayBeNew } = finding;
   const at = formatList(memberSlots.map(nameOf));
   if (client !== undefined && failure !== undefined) {
     if (kind === 'timedOut' && !mayBeNew)
       return `${client} keeps calling ${at}, and its requests fail without a leader.`;
+    if (kind === 'keysMissing')
+      return `${client} had been reading keys at ${at}, and finds none since a large deletion.`;
     const what =
       isPartial || mayBeNew
         ? `${isPartial ? 'Some requests' : 'Requests'} of ${client} keep failing`
@@ -103,7 +119,13 @@ export function describeClientFinding(finding: ClientFinding, nameOf: (slot: num
   }
   const probers = seenBy.map((slot) => proberName(slot, nameOf));
   const seen = probers.length === 0 ? '' : ` (seen from ${formatList(probers)})`;
-  return `${words[kind].reason(at)}${seen}.`;
+  return [`${words[kind].reason(at)}${seen}.`, ...describeAffectedClients(finding.clients)].join(' ');
+}
+
+/** One sentence. Empty: no client is known. */
+export function describeAffectedClients(clients: readonly string[] = []): string[] {
+  const names = [...new Set(clients)].sort().slice(0, MAX_NAMED_CLIENTS);
+  return names.length === 0 ? [] : [`Affected clients include ${formatList(names)}.`];
 }
 
 export function proberName(slot: number, nameOf: (slot: number) => string): string {

@@ -38,6 +38,7 @@ export function describeMainCause(verdict: HealthVerdict): string | null {
   const cause = mainCauseOf(verdict);
   if (cause === undefined) return null;
   const { client, isPartial, mayBeNew } = cause.ofClients ?? {};
+  if (cause.ofClients?.kind === 'keysMissing') return `keys that ${client} reads were deleted`;
   if (client !== undefined)
     return isPartial || mayBeNew ? `requests of ${client} keep failing` : `${client} is locked out`;
   const alike = verdict.findings.flatMap(({ condition, node }) => (condition === cause.condition && node) || []);

@@ -2,8 +2,10 @@
 import { type ClientEventKind, clientEventKinds } from '../../../shared/contract/clients/client-events.ts';
 import { CONSOLE_USER } from '../../../shared/contract/clients/console-user.ts';
 import type { LatencyPercentiles } from '../../../shared/contract/calls/sample.ts';
+import { type ClientLockout, isUnanswered } from '../../../shared/contract/clients/serving.ts';
 import {
   type CallOutcome,
+  type Client,
   type ClientsSample,
   type CountsByName,
   callOutcomes,
@@ -23,15 +25,17 @@ import {
   type ClientTraffic,
   topRowsOfEachRanking,
 } from '../../../shared/contract/clients/traffic.ts';
-import { MAX_CLIENT_BACKOFF_MS } from '../../../shared/judgement/detectors/lasting-failures.ts';
+import { CLIENT_RETRY_GAP_MS, MAX_CLIENT_BACKOFF_MS } from '../../../shared/judgement/detectors/lasting-failures.ts';
 import { LatencyWindow } from '../latency.ts';
+import { CallRhythms } from './call-rhythms.ts';
 import type { CallMetricsSink, MeteredCall, ClientEventSubject } from './counted-call.ts';
 import { LastCallTimes, ClientUsageCounter } from './counter.ts';
 import { ClientFailureTracker, type ClientFailureRun, WriteFailureMonitor } from './failure-series.ts';
 import { ClientLockoutTracker } from './lockouts.ts';
 import type { GrpcMethodMeter } from './method-meter.ts';
+import { MissingKeyTracker } from './missing-keys.ts';
 import { PresentedCertificates } from './presented-certificates.ts';
-import type { HandshakeDetails } from './refused-clients.ts';
+import { type HandshakeDetails, MAX_REPORTED_CLIENTS } from './refused-clients.ts';
 import { TrafficWindow } from './traffic-window.ts';
 import { type ClientResourceUse, topResourceUsers } from '../../../shared/contract/clients/resource-use.ts';
 import { ClientNeedsTracker } from './needs.ts';
@@ -52,6 +56,8 @@ export class ClientMeter implements CallMetricsSink {
   /** Keyed by path. The server fills this map. */
   readonly methods = new Map<string, GrpcMethodMeter>();
   readonly lockouts = new ClientLockoutTracker();
+  readonly rhythms = new CallRhythms();
+  readonly missingKeys = new MissingKeyTracker();
   readonly certificates = new PresentedCertificates();
   readonly writes = new WriteFailureMonitor();
   readonly needs: ClientNeedsTracker;
@@ -60,6 +66,8 @@ export class ClientMeter implements CallMetricsSink {
   handshakeAlerts = 0;
   /** What clients hold now. The server sets it. */
   holdings: () => ClientResourceUse[] = () => [];
+  /** The server sets this function. */
+  unreachableClients: () => ClientLockout[] = () => [];
   /** The number of requests that fair sharing has queued. The server sets this function. */
   queuedRequests = () => 0;
   /** Callbacks that count the waits that are in progress when a second ends. */
@@ -71,6 +79,8 @@ export class ClientMeter implements CallMetricsSink {
   readonly #standing = new LastCallTimes();
   readonly #series = new ClientFailureTracker();
   readonly #standings = new Map<string, LastCallTimes>();
+  /** The last failure of each client that was not its own fault, by `clientKey`. */
+  readonly #unserved = new Map<string, { readonly client: Client; readonly atMs: number }>();
   /** Consoles and the recorder take their samples at different times. */
   readonly #forSample = new LatencyWindow();
   readonly #forRecorder = new LatencyWindow();
@@ -94,12 +104,14 @@ export class ClientMeter implements CallMetricsSink {
     const { method } = call;
     this.#total.add(outcome, call.receivedBytes, call.sentBytes);
     const client = this.#window.add(call, outcome, nowMs);
+    // Console calls need no login, so they may succeed while every client is refused. They do not count as client calls.
+    const isClient = !isConsoleClient(call.who.client);
+    if (isClient && call.receivedBytes > 0) this.rhythms.add(call.who, nowMs);
+    if (isClient && outcome === 'ok') this.missingKeys.take(call, nowMs);
     // A renewal that a limit merges with another one has no error.
     if (outcome === 'limited' && call.error !== undefined) this.lockouts.failed(call, outcome, nowMs);
     if (outcome === 'limited' || (outcome === null && !call.isDelivering)) return;
     if (call.isWrite) this.writes.take(outcome, nowMs, nowMs - call.startedAtMs);
-    // Console calls need no login, so they may succeed while every client is refused. They do not count as client calls.
-    const isClient = !isConsoleClient(call.who.client);
     if (outcome === null || outcome === 'ok' || outcome === 'rejected') {
       if (method.serves) client.standing.served(nowMs);
       // A client that only keeps a lease alive needs its access too.
@@ -119,6 +131,10 @@ export class ClientMeter implements CallMetricsSink {
         this.#standing.failed(outcome, nowMs);
         this.#series.failed(outcome, nowMs, client.standing.servedAtMs !== null);
         this.lockouts.failed(call, outcome, nowMs);
+        const { key, client: unserved } = call.who;
+        const hasRoom = this.#unserved.size < MAX_REPORTED_CLIENTS || this.#unserved.has(key);
+        if (hasRoom && (isUnanswered(outcome) || outcome === 'noSpace'))
+          this.#unserved.set(key, { client: unserved, atMs: nowMs });
       }
     }
     if (!method.isTimed) return;
@@ -154,6 +170,13 @@ export class ClientMeter implements CallMetricsSink {
   /** The clients' failures since any client was last served. */
   failureSeries(): ClientFailureRun[] {
     return this.#series.read(this.nowMs());
+  }
+
+  /** Some of the clients whose requests have just timed out, or found no leader or no space. */
+  unservedClients(): Client[] {
+    const nowMs = this.nowMs();
+    for (const [key, { atMs }] of this.#unserved) if (nowMs - atMs > CLIENT_RETRY_GAP_MS) this.#unserved.delete(key);
+    return Array.from(this.#unserved.values(), ({ client }) => client);
   }
 
   totals(): Totals {

@@ -102,6 +102,8 @@ export class MeteredCall {
   isWrite: boolean;
   /** The call is the read of `etcdctl endpoint health`. It may be denied, and is meant to fail at a closed cluster. */
   isHealthCheck = false;
+  /** The call is a Range that found no key. */
+  isEmptyRead = false;
   /** The lowest `maxTxnOps` that admits the call. 0: it is not a transaction. */
   txnOps = 0;
   /** An operator's limit delays or refuses the current request. */
@@ -165,6 +167,7 @@ export class MeteredCall {
   }
 
   note(kind: ClientEventKind, count = 1): void {
+    if (kind === 'emptyReads') this.isEmptyRead = true;
     this.#sink?.onEvent(kind, this, count);
   }
 

@@ -13,6 +13,7 @@ import {
   MAX_CLIENT_BACKOFF_MS,
   MAX_TYPOS,
   PERSISTENT_FAILURES,
+  PORT_SCAN_MS,
   REFUSAL_OVERLAP_MS,
 } from '../../../shared/judgement/detectors/lasting-failures.ts';
 import type { KeyedClient } from './counted-call.ts';
@@ -22,12 +23,12 @@ import {
   type LastFailure,
   lastFailureOf,
   lockoutOf,
+  MAX_REPORTED_CLIENTS,
   RefusedClients,
 } from './refused-clients.ts';
 
 const MAX_KNOWN = 4096;
 const MAX_FAILING = 128;
-const MAX_REPORTED = 5;
 /** An anonymous refusal is attributed to a regular client at the same address that went silent at most this long ago. */
 const JUST_BEFORE_MS = 10_000;
 const REGULAR_CALLS = 3;
@@ -37,10 +38,10 @@ const PERSISTENT_REJECTIONS = { count: 8, writes: 20 };
 /** A command such as etcdctl makes at most this many calls on its connection. */
 const CALLS_PER_COMMAND = 2;
 
-/** A port scan ends sooner than this. */
-const SCAN_MS = 60_000;
 /** A health check that fails its handshake every time has done so at least once within this time. */
 const HEALTH_CHECK_MS = 30_000;
+
+type Failure = Extract<ClientLockout['failure'], ClientFailureKind>;
 
 interface Known {
   readonly client: Client;
@@ -59,7 +60,7 @@ interface Failing {
   readonly streak: FailureStreak;
   /** The known clients that this may be. Empty: an unknown client. */
   readonly candidates: readonly Known[];
-  failure: ClientLockout['failure'];
+  failure: Failure;
   last: LastFailure;
   /** Only writes were refused, so successful reads do not end the lockout. */
   isOfWrites: boolean;
@@ -108,7 +109,7 @@ const timesOutAlone = ({ failure, calls, failuresAmongSuccesses, streak }: Troub
   failure === 'timedOut' && calls !== undefined && failuresAmongSuccesses > MAX_TYPOS && streak.keepsRecurring(nowMs);
 
 function mostTelling(all: readonly ClientLockout[]): ClientLockout[] {
-  return all.toSorted(compareLockouts).slice(0, MAX_REPORTED);
+  return all.toSorted(compareLockouts).slice(0, MAX_REPORTED_CLIENTS);
 }
 
 export class ClientLockoutTracker {
@@ -144,7 +145,7 @@ export class ClientLockoutTracker {
 
   failed(call: Call, kind: ClientFailureKind, nowMs: number): void {
     const { who, isWrite } = call;
-    const failure = clientLockoutFailures.find((one) => one === kind);
+    const failure = clientLockoutFailures.find((one): one is Failure => one === kind);
     if (failure === undefined) return;
     const minLastedMs = this.#patienceWith(call, failure, nowMs);
     if (minLastedMs !== null) this.#refused.add(call, { failure, minLastedMs }, nowMs);
@@ -220,7 +221,7 @@ export class ClientLockoutTracker {
       client.address === address &&
       nowMs - firstServedAtMs > HEALTH_CHECK_MS &&
       nowMs - servedAtMs < MAX_CLIENT_BACKOFF_MS;
-    return () => (this.#marks.has(address) && this.#known.values().some(hadWorked) ? SCAN_MS : Infinity);
+    return () => (this.#marks.has(address) && this.#known.values().some(hadWorked) ? PORT_SCAN_MS : Infinity);
   }
 
   /** Such a client is no stranger, even if it has worked only at another node, or before this one started. */

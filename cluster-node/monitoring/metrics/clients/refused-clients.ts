@@ -9,6 +9,7 @@ import { RefusalSeries } from '../../../shared/judgement/detectors/lasting-failu
 import type { MeteredCall } from './counted-call.ts';
 
 const MAX_SERIES = 256;
+export const MAX_REPORTED_CLIENTS = 5;
 
 /** What the node saw of a connection that ended before its first call. */
 export interface HandshakeDetails {

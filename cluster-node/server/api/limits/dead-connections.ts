@@ -28,13 +28,14 @@ export async function readTcpTables(): Promise<string> {
 export function deadConnectionsAmong<Connection extends Ends>(
   connections: Iterable<Connection>,
   tcpTables: string,
+  minSilenceMs = MIN_SILENCE_MS,
 ): Connection[] {
   const silences = new Map<string, number>();
   for (const row of tcpTables.matchAll(UNANSWERED_ROW)) {
     const [, localPort = '', address = '', remotePort = '', retransmissions = '', probes = ''] = row;
     const silenceMs = Math.max(retransmittingMs(hex(retransmissions)), (Number(probes) - 1) * KEEP_ALIVE.interval);
     const ends = { localPort: hex(localPort), remoteAddress: addressOf(address), remotePort: hex(remotePort) };
-    if (silenceMs >= MIN_SILENCE_MS) silences.set(nameOf(ends), silenceMs);
+    if (silenceMs >= minSilenceMs) silences.set(nameOf(ends), silenceMs);
   }
   if (silences.size === 0) return [];
   return [...connections]

@@ -1,9 +1,10 @@
 /** The admitted connections of the client port. */
-import type { Socket } from 'node:net';
-import type { Client } from '../../../shared/contract/clients/client-calls.ts';
+import { Socket } from 'node:net';
+import { type Client, isConsoleClient } from '../../../shared/contract/clients/client-calls.ts';
 import type { ClientResourceAccounts } from '../accounting/client-accounts.ts';
 import { ClientConnection } from '../accounting/client-connection.ts';
 import { deadConnectionsAmong, readTcpTables } from './dead-connections.ts';
+import type { CallerConnection } from './unreachable-clients.ts';
 
 /** A blocked client keeps this many connections, or it would reconnect endlessly and never see the refusal. */
 const BLOCKED_CONNECTIONS = 8;
@@ -32,6 +33,14 @@ export class OpenConnections {
     if (connection.isWithinShare) this.#sockets.set(connection, socket);
     socket.once('close', () => this.#sockets.delete(connection));
     return connection;
+  }
+
+  /** Oldest first, without consoles, probes, and the warm-up's streams in memory. */
+  *ofCallers(): Iterable<CallerConnection> {
+    for (const [{ current }, socket] of this.#sockets) {
+      const who = current.account;
+      if (who.hasCalled && !isConsoleClient(who.client) && socket instanceof Socket) yield { who, socket };
+    }
   }
 
   /** While connections or memory are short, closes connections whose clients no longer answer. */

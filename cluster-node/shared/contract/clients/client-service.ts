@@ -9,8 +9,20 @@ export const CONSOLE_MEMBER_SLOT = 0;
 export type ConsoleProbePath = ProbedPath & { readonly isThroughSsh?: boolean };
 
 export const clientFindingSchema = z.object({
-  /** A probe failure, a reason for refusing clients, puts refused by a node, a stalled leader, invalid writes, or a closed cluster. */
-  kind: z.enum([...probeFailures, ...clientRefusalReasons, 'putsRefused', 'stalled', 'invalid', 'turnedAway']),
+  /**
+   * A probe failure, a reason for refusing clients, puts refused by a node, a stalled leader, invalid writes, a closed
+   * cluster, clients whose hosts do not reply, or a client that misses deleted keys.
+   */
+  kind: z.enum([
+    ...probeFailures,
+    ...clientRefusalReasons,
+    'putsRefused',
+    'stalled',
+    'invalid',
+    'turnedAway',
+    'unreachable',
+    'keysMissing',
+  ]),
   /** The affected nodes. */
   memberSlots: z.array(z.number().int()),
   /** The members whose probes fail. Empty for the other kinds. */
@@ -20,6 +32,8 @@ export const clientFindingSchema = z.object({
    * all clients.
    */
   client: z.string().optional(),
+  /** Some of the clients that a finding without `client` is about. */
+  clients: z.array(z.string()).optional(),
   failure: z.enum(clientLockoutFailures).optional().catch(undefined),
   rejection: rejectionReasonSchema,
   /** The other requests of `client` succeed. */

@@ -54,6 +54,10 @@ export const clientLockoutFailures = [
   'overloaded',
   'internal',
   'slow',
+  /** The client has fallen silent along with most others, and its host does not reply. */
+  'unreachable',
+  /** The client's reads succeed, but no longer find the keys that another client has deleted. */
+  'keysMissing',
 ] as const;
 
 export const isUnanswered = (failure: string | undefined) => failure === 'timedOut' || failure === 'unavailable';
@@ -133,6 +137,8 @@ export const clientServiceReportSchema = z.object({
   failing: z.array(clientLockoutSchema).optional(),
   /** Further clients that keep being refused. It may be unknown whether they were ever served. Missing: none. */
   refused: z.array(clientLockoutSchema).optional(),
+  /** Some clients whose requests have just timed out, or found no leader or no space. A flight record omits them. */
+  unserved: z.array(clientSchema).optional(),
   /** Certificates that clients present and that expire within 30 days. Missing: none. */
   expiringCertificates: z.array(expiringCertificateSchema).optional(),
   /** How long all writes at this node have been timing out. 0: writes do not time out. Missing: unknown. */

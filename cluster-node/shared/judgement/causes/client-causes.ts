@@ -57,10 +57,11 @@ export const clientCauses = {
   keysDeleted: {
     title: 'Keys deleted or expired',
     brief: () => 'keys deleted or expired',
-    advice: () => [
-      'If a lease expired, find out why its client stopped renewing it, and make the client write its keys again.',
-      ['showClients'],
-    ],
+    advice: ({ step }) =>
+      step ?? [
+        'If a lease expired, find out why its client stopped renewing it, and make the client write its keys again.',
+        ['showClients'],
+      ],
   },
   leasesExpired: {
     title: 'Leases renewed too late',

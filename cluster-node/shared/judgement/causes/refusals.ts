@@ -1,10 +1,10 @@
 /** The errors with which nodes refuse clients, each with its cause and the step that resolves it. */
 import type { CallOutcome, HandshakeRefusal } from '../../contract/clients/client-calls.ts';
-import type { RejectionReason } from '../../contract/clients/serving.ts';
+import type { ClientLockout, RejectionReason } from '../../contract/clients/serving.ts';
 import type { CauseName } from './catalog.ts';
 import type { ClientDemand, RemedyKind, AdviceStep } from './description.ts';
 
-export type RequestRefusalKind = CallOutcome | HandshakeRefusal | RejectionReason;
+export type RequestRefusalKind = CallOutcome | HandshakeRefusal | RejectionReason | ClientLockout['failure'];
 
 export interface RequestRefusalDescription {
   readonly cause: CauseName;
@@ -39,15 +39,6 @@ const rejection = (why: string, text: string): RequestRefusalDescription => ({
   flood: { resource: 'requests', fix: 'make it stop repeating the request; see its log for the error' },
   symptomOf: ['historyCompacted', 'leasesRevoked'],
 });
-
-/** For aborted handshakes from an address whose other connections work. */
-export const harmlessHandshakeNote = {
-  remark: 'this address was also served, and etcdctl drops its spare connections when it exits',
-  briefs: ['handshakes aborted'],
-  details: {
-    step: step(`This matters only if a client at that address reports TLS errors. ${CONFIGURE}`, 'showAccess'),
-  },
-};
 
 export const requestRefusalDescriptions: Readonly<Partial<Record<RequestRefusalKind, RequestRefusalDescription>>> = {
   unauthenticated: {
@@ -153,6 +144,13 @@ export const requestRefusalDescriptions: Readonly<Partial<Record<RequestRefusalK
     why: 'the requests failed with an internal error',
     step: step('See the node logs for the error.'),
     symptomOf: ['alarmActivated'],
+  },
+  keysMissing: {
+    cause: 'keysDeleted',
+    why: 'another client had deleted the keys',
+    step: step(
+      'If the deletion was a mistake, undo its revision with synod kv undo before the history is compacted. Otherwise, stop the client from reading these keys.',
+    ),
   },
   overLimit: {
     cause: 'requestRefused',
