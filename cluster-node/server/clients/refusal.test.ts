@@ -42,7 +42,7 @@ test.each<[string, Partial<Row>, string | undefined]>([
   ['only checks the port', { ...atHandshake, refusedHandshakes: { slow: 9 } }, undefined],
   ['times out', timedOut, 'timedOut'],
   ['timed out in an outage that is over', { ...timedOut, failingForMs: 30_000, failedMsAgo: 3000 }, undefined],
-])('a node's status says whether and why it keeps refusing a client that %s', (_, row, reason) => {
+])("a node's status says whether and why it keeps refusing a client that %s", (_, row, reason) => {
   expect(among([row])?.reason).toBe(reason);
 });
 
