@@ -89,7 +89,10 @@ test.for([
   [{ standby: 7, attempt: AFTER_PROMOTION }, false, ['root', CONSOLE_USER]],
   [{ standby: 7, attempt: AFTER_PROMOTION }, true, [CONSOLE_USER]],
   [DETACHED_FREEZE, false, [CONSOLE_USER]],
-] as const)('only some users may set or lift a standby's freeze of its source: %o, lift: %s, users: %o', ([freeze, thaws, names]) => {
-  const { callerOf } = clusterThatIs('frozen');
-  expect(NAMES.filter((name) => callerOf(name).mayChangeFreeze(freeze, { thaws }))).toEqual(names);
-});
+] as const)(
+  "only some users may set or lift a standby's freeze of its source: %o, lift: %s, users: %o",
+  ([freeze, thaws, names]) => {
+    const { callerOf } = clusterThatIs('frozen');
+    expect(NAMES.filter((name) => callerOf(name).mayChangeFreeze(freeze, { thaws }))).toEqual(names);
+  },
+);
