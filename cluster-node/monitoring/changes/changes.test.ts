@@ -134,3 +134,42 @@ test("a mount that only the node's systemd sandbox has made read-only is not rec
   startTableMonitor().poll(0);
   expect(told).toEqual([]);
 });
+
+const route = (device: string, target: string) =>
+  `${device}\t${target}\t00000000\t0001\t0\t0\t0\tFFFFFFFF\t0\t0\t0`.padEnd(127).concat('\n');
+
+test("a node records added and removed routes, except the kernel's own and those of containers", async () => {
+  const zeros = '0'.repeat(32);
+  const route6 = (target: string, metric: string, flags: string, device: string) =>
+    `${target.padEnd(32, '0')} 40 ${zeros} 00 ${zeros} ${metric} 00000001 00000000 ${flags} ${device.padStart(8)}\n`;
+  write('net/route', 'eth0\t00000000\t010200C0\t0003\t0\t0\t0\t00000000\t0\t0\t0\n');
+  write('net/ipv6_route', '');
+  const monitor = startTableMonitor();
+  monitor.poll(0);
+  write('net/route', route('br0', '0B0200C0') + route('*', '0C0200C0') + route('cali12', '0D0200C0'));
+  write(
+    'net/ipv6_route',
+    route6('20010db8', '00000100', '00000001', 'eth0') +
+      route6('20010db9', '00000000', '80200001', 'eth0') +
+      route6('fe80', '00000100', '00000001', 'eth0') +
+      route6('', 'ffffffff', '00200200', 'lo'),
+  );
+  monitor.poll(10_000);
+  expect(told).toEqual([
+    'the route to 0.0.0.0/0 via 192.0.2.1 on eth0 was removed',
+    'the route to 192.0.2.11/32 on br0 was added',
+    'the route to 192.0.2.12/32 (discarding) was added',
+    'the route to 2001:db8::/64 on eth0 was added',
+  ]);
+  await untilKept('2001:db8::/64');
+});
+
+test('a node does not record the routes of a host that has hundreds', async () => {
+  write('net/route', route('eth0', '0B0200C0'));
+  const monitor = startTableMonitor();
+  monitor.poll(0);
+  await untilKept('192.0.2.11');
+  write('net/route', route('eth0', '0C0200C0').repeat(200));
+  monitor.poll(10_000);
+  expect(told).toEqual([]);
+});

@@ -13,6 +13,7 @@ export const changeKindSchema = z.enum([
   'firewall',
   'mount',
   'address',
+  'route',
   /** Users, roles and authentication. */
   'access',
   'member',
@@ -24,6 +25,8 @@ export const observedChangeSchema = z.object({
   kind: changeKindSchema,
   /** A clause, or with an `author` what follows the author's name. It has no key, no secret and no command's arguments. */
   text: stringOf('text'),
+  /** The prefix that contains all keys of a changed permission. */
+  prefix: stringOf('key').optional(),
   /** The client that has made the change through etcd's API. */
   author: z
     .object({

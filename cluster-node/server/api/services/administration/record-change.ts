@@ -1,12 +1,15 @@
-/** Tells the flight record who has changed users, roles or members. It never names a password or a key. */
-import type { AuthChange } from '../../../../kv/admin/admin-change.ts';
+/** Tells the flight record who has changed users, roles or members. It never names a password, and of a key only its prefix. */
+import type { AuthChange, StoredPermission } from '../../../../kv/admin/admin-change.ts';
 import type { AuthStore } from '../../../../kv/admin/auth-store.ts';
+import { prefixOfKey } from '../../../../monitoring/metrics/clients/prefix.ts';
 import type { ObservedChange } from '../../../../shared/contract/common/observed-change.ts';
 import type { ClientApiBackend } from '../../backend/backend.ts';
 import { MAX_CALLER_NAME_LENGTH } from '../../identity/caller.ts';
 import type { GrpcCall } from '../../identity/identified-call.ts';
 
 const MAX_NAMED_USERS = 20;
+/** The index is etcd's number. */
+const ACCESS_NAMES = ['read-only', 'write-only', 'read-write'] as const;
 
 /** Call it before the change, which may delete its own author. Call the result when the change has been made. */
 export function prepareChangeRecord(backend: ClientApiBackend, call: GrpcCall, change: ObservedChange): () => void {
@@ -34,11 +37,37 @@ export function describeAuthChange(change: AuthChange, auth: AuthStore): Observe
     'user revoke-role': `revoked ${theRole} from ${theUser}`,
     'role add': `added ${theRole}`,
     'role delete': `deleted ${theRole}`,
-    'role grant-permission': `granted a permission to ${theRole}`,
+    'role grant-permission': describeGrant(change, auth, theRole),
     'role revoke-permission': `revoked a permission from ${theRole}`,
   }[change.verb];
   if (role === undefined) return { kind: 'access', text, ...(user !== undefined && { clients: [user] }) };
   const users =
     user === undefined ? auth.users.sortedNames().filter((name) => auth.users.get(name)?.roles.includes(role)) : [user];
-  return { kind: 'access', text, clients: [role, ...users.slice(0, MAX_NAMED_USERS)].map(shortName) };
+  const range = 'permission' in change ? change.permission : 'rangeEnd' in change ? change : undefined;
+  const prefix = range && prefixOfRange(range);
+  return {
+    kind: 'access',
+    text,
+    ...(prefix && { prefix }),
+    clients: [role, ...users.slice(0, MAX_NAMED_USERS)].map(shortName),
+  };
+}
+
+/** A grant replaces the permission for the same range, so it can take access away. */
+function describeGrant(change: AuthChange, auth: AuthStore, theRole: string): string {
+  if (change.verb !== 'role grant-permission') return '';
+  const { type, key, rangeEnd } = change.permission;
+  const before = auth.roles.get(change.role)?.permissions.find((one) => one.key === key && one.rangeEnd === rangeEnd);
+  return before === undefined || before.type === type
+    ? `granted ${ACCESS_NAMES[type]} access to ${theRole}`
+    : `changed the access of ${theRole} from ${ACCESS_NAMES[before.type]} to ${ACCESS_NAMES[type]}`;
+}
+
+/** Empty: no prefix contains the whole range. */
+function prefixOfRange({ key, rangeEnd }: Omit<StoredPermission, 'type'>): string {
+  const prefix = prefixOfKey(Buffer.from(key, 'latin1'));
+  const start = Buffer.from(prefix).toString('latin1');
+  // "0" follows "/".
+  const isInside = rangeEnd === '' || rangeEnd.startsWith(start) || rangeEnd === start.replace(/\/$/, '0');
+  return isInside ? prefix : '';
 }
