@@ -40,6 +40,18 @@ describe('the symptoms that incident tracking logs', () => {
     [`xxxxxx${'?'.repeat(20)}.`, ['0-5+']],
   ])('for the observations %s have the periods %j', (story, wanted) => expect(periods(watched(story))).toEqual(wanted));
 
+  it('keep the report that held longest when the nodes withdraw their verdicts on a client one by one', () => {
+    const log = new SymptomLog();
+    const subject = { id: 'c-1', clusterId: 'c-1', name: 'orders', hostId: null };
+    for (const [second, nodes] of [...'133333333321'].entries()) {
+      const troubles = [
+        healthProblemOf('clientsImpaired', subject, { text: [`fails at ${nodes}`, `failed at ${nodes}`] }),
+      ];
+      log.take({ atUnixMs: second * 1000, troubles, isUnknown: () => false, isPlanned: () => false }, 5000);
+    }
+    expect(log.symptoms[0]?.past?.text).toContain('failed at 3');
+  });
+
   it('continue after the admin console restarts, with their text updated', () => {
     const log = new SymptomLog(watched('xxxxxx').symptoms);
     log.take(

@@ -50,6 +50,7 @@ export class SymptomLog {
   /** The recurring problems, listed even between their episodes. */
   recurring: readonly HealthProblem[] = [];
   readonly #tracked = new Map<string, Tracked>();
+  readonly #steadiest = new Map<string, { readonly past: HealthProblem['past']; readonly votes: number }>();
   readonly #recurrences = new RecurrenceTracker<HealthProblem>();
   #lastId: number;
 
@@ -130,7 +131,8 @@ export class SymptomLog {
     const period = { fromUnixMs: open?.beganAtUnixMs ?? sinceUnixMs, toUnixMs: atUnixMs };
     const causeName = heldCauseOf(causes, { ...trouble, ...(open && worstOf(open, trouble)), ...period })?.name;
     const errors = withLastErrors(open?.lastErrors, trouble.lastErrors);
-    const seen = { ...trouble, ...errors, seenAtUnixMs: atUnixMs, causes, causeName };
+    const past = this.#steadiestPast(trouble, goesOn);
+    const seen = { ...trouble, past, ...errors, seenAtUnixMs: atUnixMs, causes, causeName };
     if (open === undefined) {
       if (atUnixMs - sinceUnixMs >= lastsMs)
         this.#add({ ...seen, beganAtUnixMs: sinceUnixMs, endedAtUnixMs: null, isEndKnown: false, foundIn: 'live' });
@@ -143,8 +145,20 @@ export class SymptomLog {
     ) {
       // A warning that has become a failure is reported again.
       const marks = open.level === 'warn' && trouble.level === 'bad' ? UNREPORTED : {};
-      this.put({ ...open, ...seen, ...worstOf(open, trouble), ...marks });
+      this.put({ ...open, ...seen, ...worstOf(open, seen), ...marks });
     }
+  }
+
+  /** Nodes withdraw their verdicts on clients one by one, so the last report names too few. This is the most frequent one. */
+  #steadiestPast({ key, condition, past }: HealthProblem, goesOn: boolean): HealthProblem['past'] {
+    if (condition !== 'clientsImpaired') return past;
+    const lead = goesOn ? this.#steadiest.get(key) : undefined;
+    const next =
+      lead === undefined || lead.votes === 0
+        ? { past, votes: 1 }
+        : { past: lead.past, votes: lead.votes + (lead.past.text === past.text ? 1 : -1) };
+    this.#steadiest.set(key, next);
+    return next.past;
   }
 
   /** If a problem has lasted since its last symptom began, it was merely unobserved, so that symptom continues. */
