@@ -127,21 +127,30 @@ export function describeSignalChange({ unit, before, during, others, client }: I
 const ONSET_DOUBT_MS = 2000;
 export const NO_CHANGE_MESSAGE = "No change to the hosts or the cluster's configuration was found.";
 
+/** A command says less than its result does, so it is ranked as if it were this much older. */
+const COMMAND_HANDICAP_MS = 10_000;
+const rankedTimeOf = ({ kind, atUnixMs }: ListedChange) => atUnixMs - (kind === 'sudo' ? COMMAND_HANDICAP_MS : 0);
+
+/** The marked changes first. In each group, the newest first and logins last. */
+export const compareChanges = (a: ListedChange, b: ListedChange) =>
+  Number(a.leadMs === undefined) - Number(b.leadMs === undefined) ||
+  Number(a.kind === 'login') - Number(b.kind === 'login') ||
+  rankedTimeOf(b) - rankedTimeOf(a);
+
 /** "db1: the host booted". */
 export const describeChange = ({ hosts, text }: ListedChange) =>
   hosts.length > 0 ? `${hosts.join(', ')}: ${text}` : text;
 
 /** "12 s before the problem; 3 times since 14:02:11", or empty. It tells the order of events, and blames nothing. */
 export function changeRemarksOf(
-  { hosts, leadMs, withinMs = 0, repeats }: ListedChange,
+  { leadMs, withinMs = 0, repeats }: ListedChange,
   time: (unixMs: number) => string,
 ): string {
   const isAtOnset = leadMs !== undefined && leadMs < withinMs + ONSET_DOUBT_MS;
   return [
     leadMs !== undefined && (isAtOnset ? 'about when the problem began' : `${lengthOf(leadMs)} before the problem`),
     withinMs > 0 && `up to ${lengthOf(withinMs)} later than shown`,
-    repeats &&
-      `${repeats.count === hosts.length ? 'once on each' : `${repeats.count} times`} since ${time(repeats.firstUnixMs)}`,
+    repeats && `${repeats.count} times since ${time(repeats.firstUnixMs)}`,
   ]
     .filter(Boolean)
     .join('; ');
@@ -191,10 +200,11 @@ export const clientExperienceColumns: Readonly<Record<string, (row: IncidentClie
   'Seconds waiting for locks': (row) => row.lockWaitSeconds,
 };
 
+/** Nodes record only their busiest clients, and no request that did not reach them. */
 export function clientExperienceLines({ clients = [] }: IncidentReport): string[] {
   return clients.map((row) => {
     const counts = Object.entries(clientExperienceColumns).flatMap(([title, read]) =>
-      read(row) ? `${title.toLowerCase()} ${amount(read(row) ?? 0)}` : [],
+      read(row) ? `${title.toLowerCase()} at least ${amount(read(row) ?? 0)}` : [],
     );
     return `${row.client}: ${counts.join(', ')}`;
   });

@@ -1,4 +1,4 @@
-/** What people changed before and during an incident. The marked changes come first. */
+/** What people changed before and during an incident. The prominent changes come first, and the others are folded. */
 import type { ListedChange, WhatChanged } from '../../../electron/contract/incidents/causes.ts';
 import { changeRemarksOf, describeChange, NO_CHANGE_MESSAGE } from '../../../electron/shared/post-mortem.ts';
 import { Card } from '../../ui/card.tsx';
@@ -9,7 +9,8 @@ import { formatClock, formatTimestamp } from '../../words/format.ts';
 const SHOWN_CHANGES = 4;
 
 export function WhatChangedCard({ changes, unread }: WhatChanged) {
-  const more = changes.slice(SHOWN_CHANGES);
+  const shown = changes.filter(({ isProminent }) => isProminent).length || SHOWN_CHANGES;
+  const more = changes.slice(shown);
   return (
     <Card
       title="What changed"
@@ -17,7 +18,7 @@ export function WhatChangedCard({ changes, unread }: WhatChanged) {
       testId="what-changed"
     >
       {changes.length === 0 && <p className="text-dim">{NO_CHANGE_MESSAGE}</p>}
-      <ChangeList changes={changes.slice(0, SHOWN_CHANGES)} />
+      <ChangeList changes={changes.slice(0, shown)} />
       <div className="flex flex-wrap gap-x-4 *:has-[[aria-expanded=true]]:w-full">
         {more.length > 0 && (
           <Collapsible title={`More changes (${more.length})`}>

@@ -4,6 +4,7 @@ import type { IncidentExplanation, CauseFinding, IncidentReport } from '../../co
 import type { Incident } from '../../contract/incidents/incidents.ts';
 import {
   changeLines,
+  compareChanges,
   signalChangeLines,
   whatChangedLines,
   clientExperienceLines,
@@ -39,7 +40,11 @@ export function incidentSummary(
   const [causes, steps] = [reasons.map(headOf), todo.map(todoLines)];
   const [changes, signals, clients] = [changeLines(report), signalChangeLines(report), clientExperienceLines(report)];
   const { changes: found = [], unread = [] } = report.whatChanged ?? {};
-  const marked = changes.filter((_, at) => found[at]?.leadMs !== undefined);
+  const marked = found
+    .filter(({ leadMs }) => leadMs !== undefined)
+    .sort(compareChanges)
+    .flatMap((one) => changes[found.indexOf(one)] ?? []);
+  const during = changes.filter((line, at) => found[at]?.isProminent && !marked.includes(line));
   const down = stillDown.map((one) => [headOf(one), ...(todo.includes(one) ? [] : todoLines(one))]);
   const shown = {
     'Still down': down[0] ?? [],
@@ -80,7 +85,7 @@ export function incidentSummary(
   for (const same of byTitle(reasons).values()) add('Causes', same.slice(0, 1).map(headOf));
   // The problem does not end until the main cause is fixed on every host.
   for (const one of todo) if (one.cause === reasons[0]?.cause) add('What to do', todoLines(one));
-  for (const change of marked.slice(0, 3)) add('What changed', [change]);
+  for (const change of [...during.slice(-1), ...marked.slice(0, 3)]) add('What changed', [change]);
   add('Effect', figures.slice(0, 2).map(figureLine));
   for (const cause of causes) add('Causes', [cause]);
   // Add the timeline, because a mass deletion appears nowhere else.
@@ -95,6 +100,7 @@ export function incidentSummary(
   for (const client of clients) add('Clients', [client]);
   for (const text of notKnown) add('Not known', [text]);
   for (const line of whatChangedLines(report)) add('What changed', [line]);
+  shown['What changed'] = whatChangedLines(report).filter((line) => shown['What changed'].includes(line));
   return lines();
 }
 

@@ -212,7 +212,7 @@ const clientExperienceSchema = z.object({
 });
 export type IncidentClientImpact = z.infer<typeof clientExperienceSchema>;
 
-/** A change, or the last of several equal ones. */
+/** A change, or several equal ones within a few seconds. */
 const listedChangeSchema = z.object({
   atUnixMs: unixMsSchema,
   kind: changeKindSchema,
@@ -223,12 +223,14 @@ const listedChangeSchema = z.object({
   withinMs: observedChangeSchema.shape.withinMs,
   /** The change touches an affected host or client, and came this long before the problem. Missing: it is not marked. */
   leadMs: z.number().optional(),
+  /** One of the few changes that are shown first: the closest before the problem, and the last during it. */
+  isProminent: z.boolean().optional(),
   repeats: z.object({ count: z.number(), firstUnixMs: unixMsSchema }).optional(),
 });
 export type ListedChange = z.infer<typeof listedChangeSchema>;
 
 const whatChangedSchema = z.object({
-  /** The marked changes come first. */
+  /** The prominent changes come first, in time order. */
   changes: z.array(listedChangeSchema),
   /** The sources that could not be read and why, in sentences. */
   unread: z.array(z.string()),

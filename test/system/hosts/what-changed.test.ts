@@ -122,7 +122,7 @@ describe.skipIf(obstacle !== null)(`the log of changes to hosts (skipped: ${obst
     expect(missingIn(lines), lines.join('\n')).toEqual([]);
     expect(lines.filter((line) => /^db[13].*: (ops|the file) /.test(line))).toEqual([]);
     expect(explanation.report?.whatChanged?.unread).toEqual([
-      'db2: Mounts, addresses and the firewall were not observed while the node was not running.',
+      'db2: Mounts, addresses, routes and the firewall were not observed while the node was not running.',
     ]);
     expect(lines.filter((line) => line.includes('forged'))).toEqual([]);
     expect(JSON.stringify(explanation)).not.toContain(SECRET);

@@ -51,7 +51,7 @@ export function incidentReportOf(facts: IndexedIncidentFacts, findings: Findings
     reasons,
     clients: clients.map(({ client }) => client),
   });
-  const changed = period === null ? [] : changesOnTimeline(whatChanged, period);
+  const changed = period === null ? [] : changesOnTimeline(whatChanged);
   const course =
     period === null ? [] : incidentTimelineOf(facts, { ...findings, period }, deletions.length + changed.length);
   const deleted = deletions.map(

@@ -2,15 +2,17 @@
 import { clientName, isConsoleClient } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { DatedChange, IncidentReport, ListedChange, WhatChanged } from '../../../contract/incidents/causes.ts';
 import { HOUR_MS, type Period } from '../../../contract/basics/period.ts';
-import { describeChange } from '../../../shared/post-mortem.ts';
+import { compareChanges, describeChange } from '../../../shared/post-mortem.ts';
 import type { NamedCause } from './cause.ts';
 import { type IndexedIncidentFacts, SAMPLE_SKEW_MS } from './facts.ts';
 import { durationText } from './words.ts';
 
 export const CHANGES_LOOKBACK_MS = HOUR_MS;
 const SHORTLY_BEFORE_MS = 300_000;
-/** A command says less than its result does, so it is ranked as if it were this much older. */
-const COMMAND_HANDICAP_MS = 10_000;
+const SAME_CHANGE_MS = 3000;
+const MAX_PROMINENT = { before: 4, during: 2 };
+/** Only the newest of the unmarked changes before the period are listed. */
+const MAX_OLDER_OF_KIND = 3;
 const MAX_LISTED = 100;
 const MAX_TIMELINE_LINES = 3;
 
@@ -30,41 +32,66 @@ export function whatChangedIn(facts: IndexedIncidentFacts, problem: Problem): Wh
     .filter(({ atUnixMs }) => atUnixMs >= facts.fromUnixMs - CHANGES_LOOKBACK_MS && atUnixMs <= facts.toUnixMs)
     .map((change) => ({ ...change, text: clauseOf(change), leadMs: leadOf(change) }))
     .sort((a, b) => a.atUnixMs - b.atUnixMs);
-  const repeats = Map.groupBy(found, ({ text, leadMs }) => `${leadMs === undefined} ${text}`);
-  const listed = [...repeats.values()].flatMap(collapsed).sort(byRelevance);
+  const all = merged(found).sort(compareChanges);
+  const prominent = [
+    ...all.filter(isMarked).slice(0, MAX_PROMINENT.before),
+    ...all.filter((one) => isDuring(one, problem.period)).slice(0, MAX_PROMINENT.during),
+  ];
+  const rest = all.filter((one) => !prominent.includes(one));
+  const older = rest.filter((one) => !isMarked(one) && one.atUnixMs < facts.fromUnixMs);
+  const omitted = new Set(
+    [...Map.groupBy(older, ({ kind }) => kind).values()].flatMap((same) => same.slice(MAX_OLDER_OF_KIND)),
+  );
+  const changes = [
+    ...prominent.sort((a, b) => a.atUnixMs - b.atUnixMs).map((one) => ({ ...one, isProminent: true })),
+    ...rest.filter((one) => !omitted.has(one)),
+  ].slice(0, MAX_LISTED);
+  const more = all.length - changes.length;
   const unread = Map.groupBy(facts.changes.unread, ({ text }) => text);
   return {
-    changes: listed.slice(0, MAX_LISTED),
+    changes,
     unread: [
       ...Array.from(unread, ([text, all]) => `${[...new Set(all.map(({ host }) => host))].join(', ')}: ${text}`),
-      ...(listed.length > MAX_LISTED ? [`Further changes that are not listed: ${listed.length - MAX_LISTED}.`] : []),
+      ...(more > 0
+        ? [`Further changes that are not listed: ${more}. To see them, explain the period in which they happened.`]
+        : []),
     ],
   };
 }
 
-function clauseOf({ text, author, operation }: DatedChange): string {
+function clauseOf({ text, prefix, author, operation }: DatedChange): string {
   if (operation) return `${operation.who} ran "${text}"${operation.hasFailed ? ', which failed' : ''}`;
   if (author === undefined) return text;
-  return `${author.address === '' ? 'a console' : clientName(author)} ${text} through etcd's API`;
+  return `${author.address === '' ? 'a console' : clientName(author)} ${text}${prefix ? ` for keys under "${prefix}"` : ''} through etcd's API`;
 }
 
-/** `same`: oldest first. The last one stands for all. */
-function collapsed(same: readonly (DatedChange & Pick<ListedChange, 'leadMs'>)[]): ListedChange[] {
-  const [first, last] = [same[0], same.at(-1)];
-  if (first === undefined || last === undefined) return [];
-  const { atUnixMs, kind, text, withinMs, leadMs } = last;
-  const hosts = [...new Set(same.flatMap(({ host }) => host ?? []))].sort();
-  const repeats = same.length > 1 ? { count: same.length, firstUnixMs: first.atUnixMs } : undefined;
-  return [{ atUnixMs, kind, hosts, text, withinMs, leadMs, repeats }];
+/** `found`: oldest first. Equal changes within a few seconds become one, which has the time of the first. */
+function merged(found: readonly (DatedChange & Pick<ListedChange, 'leadMs'>)[]): ListedChange[] {
+  const alike = Map.groupBy(found, ({ text, leadMs }) => `${leadMs === undefined} ${text}`);
+  return [...alike.values()].flatMap((same) => {
+    const listed: ListedChange[] = [];
+    for (let first = same[0]; first !== undefined; first = same[0]) {
+      const { atUnixMs, kind, text, withinMs, leadMs } = first;
+      const next = same.findIndex((one) => one.atUnixMs - atUnixMs > SAME_CHANGE_MS);
+      const group = same.splice(0, next < 0 ? same.length : next);
+      const hosts = [...new Set(group.flatMap(({ host }) => host ?? []))].sort();
+      const repeats =
+        group.length > Math.max(1, hosts.length) ? { count: group.length, firstUnixMs: atUnixMs } : undefined;
+      listed.push({ atUnixMs, kind, hosts, text, withinMs, leadMs, repeats });
+    }
+    return listed;
+  });
 }
 
-const rankedTimeOf = ({ kind, atUnixMs }: ListedChange) => atUnixMs - (kind === 'sudo' ? COMMAND_HANDICAP_MS : 0);
+const isMarked = ({ leadMs }: ListedChange) => leadMs !== undefined;
 
-/** The marked changes first. In each group, the newest first and logins last. */
-const byRelevance = (a: ListedChange, b: ListedChange) =>
-  Number(a.leadMs === undefined) - Number(b.leadMs === undefined) ||
-  Number(a.kind === 'login') - Number(b.kind === 'login') ||
-  rankedTimeOf(b) - rankedTimeOf(a);
+/** The change that ended a problem is among these. */
+const isDuring = (one: ListedChange, period: Period | null) =>
+  period !== null &&
+  !isMarked(one) &&
+  one.kind !== 'login' &&
+  one.atUnixMs >= period.fromUnixMs &&
+  one.atUnixMs <= period.toUnixMs + SAMPLE_SKEW_MS;
 
 /** The function says how long before the problem a change came. undefined: not shortly before, or it touches nothing affected. */
 function createLeadFinder(facts: IndexedIncidentFacts, { period, reasons, clients }: Problem) {
@@ -72,8 +99,8 @@ function createLeadFinder(facts: IndexedIncidentFacts, { period, reasons, client
   const names = affectedNames(facts, clients);
   const touches = ({ kind, host, clients: concerned }: DatedChange) => {
     if (concerned) return names.size === 0 ? hosts.size === 0 : concerned.some((name) => names.has(name));
-    // A rule on either end cuts a link.
-    return host === null || kind === 'firewall' || hosts.size === 0 || hosts.has(host);
+    // A rule or a route on either end cuts a link.
+    return host === null || kind === 'firewall' || kind === 'route' || hosts.size === 0 || hosts.has(host);
   };
   const earliestUnixMs = Math.min(period?.fromUnixMs ?? Infinity, reasons[0]?.fromUnixMs ?? Infinity);
   return (change: DatedChange): number | undefined => {
@@ -93,13 +120,12 @@ function affectedNames({ nodes }: IndexedIncidentFacts, affected: readonly strin
   return new Set([...failing, ...former].flatMap(({ user, certificate }) => [user ?? [], certificate ?? []].flat()));
 }
 
-/** The marked changes, and then those during the problem. */
-export function changesOnTimeline(whatChanged: WhatChanged | undefined, period: Period): IncidentReport['timeline'] {
-  return (whatChanged?.changes ?? [])
-    .filter((one) => one.leadMs !== undefined || (one.atUnixMs >= period.fromUnixMs && one.kind !== 'login'))
-    .slice(0, MAX_TIMELINE_LINES)
-    .map((one) => {
-      const doubt = one.withinMs ? ` (within the next ${durationText(Math.ceil(one.withinMs / 1000) * 1000)})` : '';
-      return { atUnixMs: one.atUnixMs, kind: 'event', isChange: true, text: `${describeChange(one)}${doubt}.` };
-    });
+/** The closest change before the problem, the last during it, and then the other prominent ones. */
+export function changesOnTimeline(whatChanged: WhatChanged | undefined): IncidentReport['timeline'] {
+  const prominent = (whatChanged?.changes ?? []).filter(({ isProminent }) => isProminent).sort(compareChanges);
+  const main = [prominent.find(isMarked) ?? [], prominent.find((one) => !isMarked(one)) ?? []].flat();
+  return [...new Set([...main, ...prominent])].slice(0, MAX_TIMELINE_LINES).map((one) => {
+    const doubt = one.withinMs ? ` (within the next ${durationText(Math.ceil(one.withinMs / 1000) * 1000)})` : '';
+    return { atUnixMs: one.atUnixMs, kind: 'event', isChange: true, text: `${describeChange(one)}${doubt}.` };
+  });
 }

@@ -27,9 +27,11 @@ function describeGap(
   if (problem !== null)
     return `The changes that ${name} has recorded are not listed, because its flight record could not be read.`;
   if (!recordsChanges(release))
-    return "Changes of mounts, addresses and the firewall, and those through etcd's API, are recorded only once the cluster is upgraded.";
+    return "Changes of mounts, addresses, routes and the firewall, and those through etcd's API, are recorded only once the cluster is upgraded.";
   const wasDown =
     events.some((event) => event.lastRun !== undefined || event.kind === 'runEnded') ||
     (lastRun !== null && readAtUnixMs - lastRun.agoMs < toUnixMs);
-  return wasDown ? 'Mounts, addresses and the firewall were not observed while the node was not running.' : null;
+  return wasDown
+    ? 'Mounts, addresses, routes and the firewall were not observed while the node was not running.'
+    : null;
 }

@@ -146,7 +146,7 @@ function mergeChanges(
           ({ text, atUnixMs }) => text === one.text && Math.abs(atUnixMs - one.atUnixMs) <= SAMPLE_SKEW_MS,
         ),
     )
-    .map((one) => ({ ...one, leadMs: undefined }));
+    .map((one) => ({ ...one, leadMs: undefined, isProminent: undefined }));
   return { changes: [...stored.changes, ...added], unread: now.unread };
 }
 
