@@ -60,7 +60,9 @@ export function findExitCauses(
         const act = actBehind(facts, { ...absence, node }, kinds);
         const what =
           describeNodeError('could not', absence) ?? withSystemError(exitOf(absence) ?? absence.text, absence);
-        const text = `${what}${act ? ` by ${act.who}` : ''}`;
+        // Such an absence begins with the freeze, and the time of the exit is not known.
+        const isFreeze = absence.exitReason === 'watchdog' && !absence.endsFreeze;
+        const text = isFreeze ? 'froze' : `${what}${act ? ` by ${act.who}` : ''}`;
         const isBack = itemsDuring(node.absences, periodEndingAt(absence.toUnixMs, 0)).length === 1;
         const back = absence.isOver ? `was back after ${periodDurationText(absence)}` : 'has not started again';
         const unasked = kinds.length > 0 && !act ? ' This console has no record of who did it.' : '';
@@ -71,6 +73,7 @@ export function findExitCauses(
           // If a cluster-wide operation stopped the node, name the operation, which is more informative than the stop.
           ...(act?.nodeId === null && { briefs: [`"${act.title}"`] }),
           text,
+          ...(isFreeze && { remark: 'the watchdog terminated it later' }),
           subject: { name: `${node.name} on ${node.hostName}`, plural: pluralOf(text) },
           time: `${facts.at(absence.fromUnixMs)}${isBack ? ` and ${back}` : ''}`,
           evidence: [

@@ -1,12 +1,14 @@
 /** What clients experienced: when it lasted, and which client it happened to. */
 import {
+  applicationNameOf,
+  type Client,
   clientName,
   countFailedCalls,
   isConsoleClient,
   callOutcomeNames,
 } from '../../../../cluster-node/shared/contract/clients/client-calls.ts';
 import type { ClientEvent, ClientEventKind } from '../../../../cluster-node/shared/contract/clients/client-events.ts';
-import { rankRows } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
+import { OTHER_CLIENTS_ADDRESS, rankRows } from '../../../../cluster-node/shared/contract/clients/traffic.ts';
 import {
   arePersistent,
   CLIENT_RETRY_GAP_MS,
@@ -32,12 +34,12 @@ import {
   type TimedSample,
   samplesIn,
 } from './facts.ts';
-import { mainLoadSource } from './load-source.ts';
+import { mainLoadSource, withUnlistedClients } from './load-source.ts';
 
 const BASELINE_MS = 15_000;
 const RISE_RATIO = 4;
 const DROPPED_RATIO = 0.75;
-const MAX_CLIENTS = 5;
+const MAX_CLIENTS = 10;
 
 const errorFigures = callOutcomeNames
   .filter((name) => name !== 'ok' && name !== 'cancelled')
@@ -143,12 +145,14 @@ export function clientEventsIn({ nodes }: IndexedIncidentFacts, period: Period, 
 
 export const eventCountOf = ({ count }: { readonly count: number }) => count;
 
-/** The client and the prefix that have more than half of the events. */
+/** The client and the prefix that have more than half of the events. `othersCount`: the events that are not those of `who`. */
 export function dominantClient(rows: readonly ClientEvent[]) {
-  const client = mainLoadSource(rows, eventCountOf)?.name ?? null;
+  const source = mainLoadSource(rows, eventCountOf);
+  const client = source?.name ?? null;
+  const othersCount = total(rows, eventCountOf) - total(source?.rows ?? rows, eventCountOf);
   const byPrefix = [...Map.groupBy(rows, (row) => row.prefix)];
   const [prefix] = byPrefix.find(([, same]) => total(same, eventCountOf) > total(rows, eventCountOf) / 2) ?? [];
-  return { client, prefix, who: client ?? 'clients', under: prefix ? ` under "${prefix}"` : '' };
+  return { client, othersCount, prefix, who: client ?? 'clients', under: prefix ? ` under "${prefix}"` : '' };
 }
 
 /** `text`, if every node counted these events and there were none. */
@@ -158,13 +162,26 @@ export const textIfNoClientEvents = (
   text: string,
 ) => (samples.every((sample) => kinds.every((kind) => sample[kind] === 0)) ? text : null);
 
-/** The clients that fared worst over the whole period. */
+/** A row that sums an application's unlisted clients gets the name of its only known client, or else of the application. */
+function createClientNamer({ nodes }: IndexedIncidentFacts): (client: Client) => string {
+  const listed = nodes.flatMap(({ traffic }) => traffic.flatMap(({ clients }) => clients));
+  const byApplication = Map.groupBy(listed, applicationNameOf);
+  return (client) => {
+    if (client.address !== OTHER_CLIENTS_ADDRESS) return clientName(client);
+    const application = applicationNameOf(client);
+    const [only = application, ...more] = new Set(byApplication.get(application)?.map(clientName));
+    return more.length === 0 ? only : `other clients of ${application}`;
+  };
+}
+
+/** The clients that fared worst over the whole period. One name can have several rows, such as with and without a user. */
 export function clientExperiencesIn(facts: IndexedIncidentFacts, period: Period): IncidentClientImpact[] {
-  const { clients, events = [] } = trafficInPeriod(facts.nodes, period);
+  const { clients, events = [] } = withUnlistedClients(trafficInPeriod(facts.nodes, period));
+  const nameOf = createClientNamer(facts);
   const isCounted = facts.samples.some(({ abandonedCalls }) => abandonedCalls !== null);
-  const names = new Set([...clients, ...events].filter((one) => !isConsoleClient(one)).map(clientName));
+  const names = new Set([...clients, ...events].filter((one) => !isConsoleClient(one)).map(nameOf));
   const rows = [...names].map((client) => {
-    const { calls = {} } = clients.find((one) => clientName(one) === client) ?? {};
+    const own = clients.filter((one) => nameOf(one) === client);
     const sum = (...kinds: ClientEventKind[]) =>
       isCounted
         ? total(events, (one) =>
@@ -172,8 +189,8 @@ export function clientExperiencesIn(facts: IndexedIncidentFacts, period: Period)
           )
         : null;
     const counts = {
-      failed: countFailedCalls(calls),
-      rejected: (calls.rejected ?? 0) + (calls.limited ?? 0),
+      failed: total(own, ({ calls }) => countFailedCalls(calls)),
+      rejected: total(own, ({ calls }) => (calls.rejected ?? 0) + (calls.limited ?? 0)),
       abandoned: sum('abandonedCalls', 'abandonedLockWaits'),
       failedComparisons: sum('failedComparisons'),
       busyLocks: sum('busyLocks'),
@@ -201,6 +218,6 @@ export function describeUnnamedClients(facts: IndexedIncidentFacts, effect: Peri
   const samples = touching.filter((sample) => sample.okCalls !== null && periodContains(effect, sample));
   if (samples.length === 0) return 'It is unknown which clients were affected.';
   return total(samples, ({ okCalls }) => okCalls) > 0
-    ? 'No failed request was recorded. Clients that reached no node are unknown.'
+    ? 'No failed request was recorded in that time. Clients that reached no node are unknown.'
     : 'No request was recorded in that time. Clients that reached no node are unknown.';
 }

@@ -4,6 +4,7 @@ import {
   handshakeCountsIn,
   isCoarseSample,
 } from '../../../../cluster-node/shared/contract/calls/recording.ts';
+import { CLIENT_RETRY_GAP_MS } from '../../../../cluster-node/shared/judgement/detectors/lasting-failures.ts';
 import type { IncidentReport } from '../../../contract/incidents/causes.ts';
 import type { Period } from '../../../contract/basics/period.ts';
 import {
@@ -56,6 +57,7 @@ export function incidentFiguresOf(
   const wide = widenPeriod(period, SAMPLE_SKEW_MS);
   const samples = samplesIn(facts, wide);
   const [whole = period] = episodesOf([period, facts.asked], Infinity);
+  const counted = [...new Set([...samples, ...samplesIn(facts, whole)])];
   const isPartial = isPartlyUnrecorded(facts, period);
   const hasLostRequests = effect !== null && mayHaveLastedLonger(effect, reasons);
   const caveat = isPartial ? 'records are incomplete' : hasLostRequests ? 'lost requests are not recorded' : '';
@@ -65,10 +67,12 @@ export function incidentFiguresOf(
     note: [facts.goesOn(one) ? 'so far' : note, caveat].filter(Boolean).join('; '),
   });
   const isUncertain = effect?.mayBeStranger === true;
-  const ownMs = effect && !isUncertain ? Math.max(periodMs(period), effect.totalMs ?? 0) : 0;
+  // A cause's harm follows from the nodes' state, also if nobody calls them.
+  const isFelt = effect !== null && (effect.cause === undefined || isPartial || hadCallers(facts, whole));
+  const ownMs = isFelt && !isUncertain ? Math.max(periodMs(period), effect.totalMs ?? 0) : 0;
   const own = isUncertain
     ? { label: CLIENTS_AFFECTED_LABEL, value: 'unknown', note: 'the failed connections may be a port scan' }
-    : effect
+    : isFelt
       ? lasting(CLIENTS_AFFECTED_LABEL, period, incident && describeExcess(period, incident), ownMs)
       : { label: CLIENTS_AFFECTED_LABEL, value: 'none recorded', note: caveat };
   // What goes on after a closed incident belongs to another.
@@ -87,7 +91,8 @@ export function incidentFiguresOf(
     overview && (overview.affectedMs > 0 || !effect)
       ? totalDurationFigure(overview, caveat !== '' || isUncertain)
       : own,
-    ...failuresOf([...new Set([...samples, ...samplesIn(facts, whole)])], samplesWithin(facts, period), {
+    ...failuresOf(counted, samplesWithin(facts, period), {
+      withConnections: withFailedConnections(facts, counted),
       failedInEffect: total(samples, failedCallCount),
       unseen: isPartial || down.length > 0 ? nodeNamesOf(down) : null,
     }),
@@ -116,6 +121,19 @@ export function incidentFiguresOf(
       isLowerBound: caveat !== '' || isUncertain || facts.isCut(period),
     },
   };
+}
+
+function hadCallers(facts: IndexedIncidentFacts, { fromUnixMs, toUnixMs }: Period): boolean {
+  return samplesIn(facts, { fromUnixMs: fromUnixMs - BASELINE_MS, toUnixMs }).some(
+    (one) => one.okCalls !== 0 || failedCallCount(one) || failedConnectionCount(one),
+  );
+}
+
+/** A series of failed connections counts as a whole, even if it outlasts the problem. */
+function withFailedConnections(facts: IndexedIncidentFacts, counted: readonly TimedSample[]): TimedSample[] {
+  const own = new Set(counted.filter(failedConnectionCount));
+  const series = episodesOf(facts.samples.filter(failedConnectionCount), CLIENT_RETRY_GAP_MS);
+  return [...own.union(new Set(series.flatMap(({ parts }) => (parts.some((one) => own.has(one)) ? parts : []))))];
 }
 
 /** Requests can fail before an incident is detected and after it has ended, so an effect can exceed its duration. */
@@ -157,18 +175,22 @@ function writeRateOf(facts: IndexedIncidentFacts, period: Period, isPartial: boo
 function failuresOf(
   samples: readonly TimedSample[],
   within: readonly TimedSample[],
-  { failedInEffect, unseen }: { failedInEffect: number; unseen: string | null },
+  {
+    failedInEffect,
+    unseen,
+    withConnections,
+  }: { failedInEffect: number; unseen: string | null; withConnections: readonly TimedSample[] },
 ): Figure[] {
   if (within.length === 0)
     return [{ label: 'Failed requests', value: 'unknown', note: 'no node recorded this period' }];
   const calls = samples.flatMap((sample) => callCountsIn(sample) ?? []);
   const recorded = (value: number) => (unseen === null ? count(value) : atLeast(value));
-  const connections = total(samples, failedConnectionCount);
-  const aborted = total(samples, (sample) => handshakeCountsIn(sample)?.aborted ?? 0);
+  const connections = total(withConnections, failedConnectionCount);
+  const aborted = total(withConnections, (sample) => handshakeCountsIn(sample)?.aborted ?? 0);
   const byClients = aborted > 0 ? `clients aborted ${aborted === connections ? 'all' : count(aborted)} of them` : '';
   const failed = total(samples, failedCallCount);
-  const share = failedInEffect === 0 ? 'all of' : `${count(failed - failedInEffect)} of`;
-  const elsewhere = failed > 2 * failedInEffect ? `; ${share} these ${count(failed)} failed at other times` : '';
+  const share = failedInEffect === 0 ? 'none' : `only ${count(failedInEffect)}`;
+  const elsewhere = failed > 2 * failedInEffect ? `; ${share} failed during the main effect` : '';
   const answered = total(samples, ({ okCalls }) => okCalls);
   const comparisons = total(samples, ({ failedComparisons }) => failedComparisons);
   if (calls.length < samples.length)

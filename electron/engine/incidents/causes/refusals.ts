@@ -32,7 +32,7 @@ import {
   PORT_SCAN_MS,
 } from '../../../../cluster-node/shared/judgement/detectors/lasting-failures.ts';
 import type { Period } from '../../../contract/basics/period.ts';
-import { episodesOf, itemsDuring, periodMs, toPeriod, widenPeriod } from '../../../shared/periods.ts';
+import { episodesOf, itemsDuring, periodMs, periodsOverlap, toPeriod, widenPeriod } from '../../../shared/periods.ts';
 import { total } from '../../../shared/statistics.ts';
 import { isTrafficFromBacklog } from './backlog.ts';
 import { type CauseRule, type DetectedCause, chartEvidence, nodeSeriesKeys } from './cause.ts';
@@ -50,6 +50,7 @@ import {
   loadSourceOfRise,
   withUnlistedClients,
 } from './load-source.ts';
+import { lockoutsOf } from './recorded-failures.ts';
 import { occurrenceCountText } from './words.ts';
 
 /** A refused client that sends fewer requests per second may be the victim of another. */
@@ -132,7 +133,7 @@ function findRefusals(
     const { who: mostRefused, what } = dominantTrafficSource(traffic, countOf, NEARLY_ALL_RATIO);
     const isVictim = kind === 'overloaded' && isTrafficFromBacklog(facts, episode);
     const flooder = isCall && !isVictim ? refusedFlooder(facts, episode, outcome) : null;
-    const who = flooder?.name ?? mostRefused;
+    const who = flooder?.name ?? (isCall ? null : lockedOutName(facts, episode, { kind, mostRefused })) ?? mostRefused;
     const failingMs = total(episode.parts, periodMs);
     const isSteady = arePersistent(count, failingMs) && failingMs >= periodMs(episode) / 2;
     if (isCommon && !isLasting && (who === null || !isSteady)) return [];
@@ -167,6 +168,21 @@ function findRefusals(
       details: flooder && (fix || flood) ? { demand: clientDemandOf(flooder, episode, fix) } : { demand, step },
     };
   });
+}
+
+/** Refused handshakes are counted by address. The nodes' verdicts name the certificate, if only one was refused there. */
+function lockedOutName(
+  { nodes }: IndexedIncidentFacts,
+  period: Period,
+  { kind, mostRefused }: { readonly kind: CountedRefusal; readonly mostRefused: string | null },
+): string | null {
+  const [only = null, ...more] = new Set(
+    nodes
+      .flatMap(lockoutsOf)
+      .filter((one) => one.failure === kind && one.names?.address === mostRefused && periodsOverlap(one, period))
+      .map(({ client }) => client),
+  );
+  return more.length === 0 ? only : null;
 }
 
 /** Nodes record the reason only for a client that keeps failing, but count all requests for a compacted revision. */

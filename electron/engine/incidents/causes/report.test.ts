@@ -314,9 +314,9 @@ it('the post-mortem does not describe TLS handshakes that clients aborted as ref
 });
 
 it.each([
-  [0, 'all of these 2 failed at other times'],
-  [1, '2 of these 3 failed at other times'],
-])('a post-mortem says how many failed requests fell outside the outage (%i inside)', (rejectedCalls, note) => {
+  [0, 'none failed during the main effect'],
+  [1, 'only 1 failed during the main effect'],
+])('a post-mortem says how few failed requests fell inside the outage (%i inside)', (rejectedCalls, note) => {
   suffer([1], { hasQuorum: 0 });
   Object.assign(node(2).samples[25] ?? {}, { rejectedCalls });
   Object.assign(node(2).samples[38] ?? {}, { rejectedCalls: 2 });

@@ -13,6 +13,7 @@ import { capitalized } from '../../../shared/post-mortem.ts';
 import { highest } from '../../../shared/statistics.ts';
 import type { ClientEffect, NamedCause } from './cause.ts';
 import { commitP99MsOf, mayHaveLastedLonger } from './effect.ts';
+import { failedCallCount } from './experience.ts';
 import {
   type IndexedIncidentFacts,
   isFlightRecordUnread,
@@ -223,7 +224,8 @@ function beforeIt(facts: IndexedIncidentFacts, { fromUnixMs }: Period): Line[] {
 function signsIn(facts: IndexedIncidentFacts, whole: Period): Line[] {
   const samples = samplesInOrder(facts, whole);
   const cutOff = samples.find(({ hasQuorum }) => hasQuorum === 0);
-  const failing = samples.find(({ failedWrites }) => failedWrites);
+  // A standby's own writes fail without any client.
+  const failing = samples.find((one) => one.failedWrites && (one.okCalls !== 0 || failedCallCount(one)));
   const [slowest] = samples.filter(commitP99MsOf).sort((a, b) => (commitP99MsOf(b) ?? 0) - (commitP99MsOf(a) ?? 0));
   const unheard = facts.nodes.flatMap(({ name, reports }) => {
     const silent = reports.find((report) => report.heartbeats === 0 && periodsOverlap(report, whole));

@@ -292,12 +292,16 @@ function backfillMissedEvents(
       (one) => one.startedAtUnixMs - DOUBT_MS <= atUnixMs && atUnixMs <= (one.endedAtUnixMs ?? atUnixMs),
     );
   const ends = [...node.events, { atUnixMs: node.readAtUnixMs, lastRun: node.lastRun }].flatMap(
-    ({ atUnixMs, lastRun }) => (lastRun ? { atUnixMs: atUnixMs - lastRun.agoMs, text: lastRun.text } : []),
+    ({ atUnixMs, lastRun }) => (lastRun ? { atUnixMs: atUnixMs - lastRun.agoMs, text: describeRunEnd(lastRun) } : []),
   );
   const others = node.events.filter(({ kind }) => kind === 'clockStepped' || kind === 'recordLost');
   for (const { atUnixMs, text } of [...ends.filter(isForeign), ...others].filter(isMissed).slice(-MAX_EVENTS))
     store.appendEvent({ clusterId, hostId, nodeId, atUnixMs, level: 'warn', subject: name, text });
 }
+
+/** The event has the time of the run's last sign of life, which is long before a watchdog acts. */
+const describeRunEnd = ({ exitReason, text }: Pick<NonNullable<NodeRecording['lastRun']>, 'exitReason' | 'text'>) =>
+  exitReason === 'watchdog' ? 'froze (the watchdog terminated it later)' : text;
 
 /** A running node sends the events of its current run by itself. */
 function ofEndedRuns({ events, lastRun }: NodeRecording): RecordedEvent[] {

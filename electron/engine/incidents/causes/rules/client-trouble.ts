@@ -40,7 +40,9 @@ const MIN_LOSS_RATE = 1;
 const MIN_ABANDONED = 2;
 const SLOWED_RATIO = 0.75;
 
-type Rise = ReturnType<typeof risingEpisodes>[number] & ReturnType<typeof dominantClient>;
+/** `ownCount`: the part of `count` that belongs to `who`. */
+type Rise = ReturnType<typeof risingEpisodes>[number] &
+  ReturnType<typeof dominantClient> & { readonly ownCount: number };
 
 interface Trouble {
   /** A rise in any of these counters triggers the rule. */
@@ -85,7 +87,12 @@ function ruleFor({ kinds, counted, effect, describe, symptomOf = [], ignoredIn }
         .sort((a, b) => b.count - a.count)
         .flatMap((rise) => {
           const events = clientEventsIn(facts, rise).filter((row) => kinds.some((kind) => kind === row.kind));
-          const text = describe(facts, { ...rise, ...dominantClient(events) });
+          const main = dominantClient(events);
+          const ownCount = Math.min(
+            rise.count,
+            main.othersCount > 0 ? total(events, eventCountOf) - main.othersCount : Infinity,
+          );
+          const text = describe(facts, { ...rise, ...main, ownCount });
           if (text === null) return [];
           return {
             ...toPeriod(rise),
@@ -153,8 +160,8 @@ export const clientCauseRules = {
     counted: 'abandoned waits for a lock',
     effect: 'Some clients could not acquire a lock',
     symptomOf: ['lockHeld'],
-    describe: (_, { who, under, count }) =>
-      `${who} gave up ${occurrenceCountText(count)} in the queue of a lock${under}`,
+    describe: (_, { who, under, ownCount }) =>
+      `${who} gave up ${occurrenceCountText(ownCount)} in the queue of a lock${under}`,
   }),
   /** The kernel counts retransmissions per host, so this rule also requires healthy peer links and affected clients. */
   clientNetwork: {
@@ -203,7 +210,7 @@ export const clientCauseRules = {
         total(prefixes.filter(isSame), ({ calls }) => (calls.ok ?? 0) / 2),
       );
       if (rise.count < Math.max(attempts / 3, (MIN_CONFLICT_RATE * periodMs(rise)) / 1000)) return null;
-      return `compare-and-swap transactions of ${rise.who}${rise.under} failed ${occurrenceCountText(rise.count)}`;
+      return `compare-and-swap transactions of ${rise.who}${rise.under} failed ${occurrenceCountText(rise.ownCount)}`;
     },
   }),
   /** Many leases are meant to expire, so an expiry counts only if the owner tried to use the lease afterwards. */
@@ -218,7 +225,7 @@ export const clientCauseRules = {
         clientConflictsIn(facts, 'lostLease', rise).filter((row) => owners.has(clientIdentityOf(row))),
         eventCountOf,
       );
-      return late < 2 ? null : `${rise.count} leases of ${rise.who}${rise.under} expired before they were renewed`;
+      return late < 2 ? null : `${rise.ownCount} leases of ${rise.who}${rise.under} expired before they were renewed`;
     },
   }),
   keysDeleted: ruleFor({
@@ -231,7 +238,7 @@ export const clientCauseRules = {
         prefix !== null &&
         (rise.prefix === prefix ||
           (!!prefix && !!rise.prefix && (rise.prefix.startsWith(prefix) || prefix.startsWith(rise.prefix))));
-      const missed = `${rise.who} found no key ${occurrenceCountText(rise.count)}`;
+      const missed = `${rise.who} found no key ${occurrenceCountText(rise.ownCount)}`;
       const expired = clientEventsIn(facts, onset, 'expiredLeases').filter(isRead);
       if (expired.length > 0)
         return `a lease of ${dominantClient(expired).who} expired with its keys${rise.under}, and ${missed}`;
@@ -275,7 +282,7 @@ export const clientCauseRules = {
       const isNetworkQuiet =
         total(rise.parts, (one) => signsOfLoss(one) + (one.brokenConnections ?? 0)) < rise.count / 2;
       return isPrompt && isNetworkQuiet
-        ? `${rise.who} gave up on ${rise.count} requests${rise.under} after at most about ${durationText(waitedMs)}`
+        ? `${rise.who} gave up on ${rise.ownCount} requests${rise.under} after at most about ${durationText(waitedMs)}`
         : null;
     },
   }),

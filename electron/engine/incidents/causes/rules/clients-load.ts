@@ -130,10 +130,13 @@ export const clientsLoadRule: CauseRule = {
       .filter(({ parts }) => parts.filter(isSlower).length > parts.length / 2)
       .filter((episode) => !isTrafficFromBacklog(facts, episode))
       .map((episode) => ({ ...episode, fromUnixMs: arrivalOf(facts, episode) }));
-    return episodesOf(waves, 0).map((group) => {
+    return episodesOf(waves, 0).flatMap((group) => {
       const episode = { ...group, parts: group.parts.flatMap(({ parts }) => parts) };
       const isByCount = (median(episode.parts, requests) ?? 0) >= mostRequests || episode.parts.some(isFlooded);
       const isByBytes = (median(episode.parts, clientBytes) ?? 0) >= mostBytes;
+      // While a node mostly waits for a CPU, any read takes long.
+      const isStarved = total(episode.parts, ({ cpuWaitMs, cpuRunMs }) => (cpuWaitMs ?? 0) - (cpuRunMs ?? 0)) > 0;
+      if (isStarved && !isByCount && !isByBytes) return [];
       return load(facts, episode, { isByCount, isByBytes, usualRequests: usually(requests) });
     });
   },
@@ -206,13 +209,18 @@ function load(
   const rate = (figure: ValueGetter<TimedSample>) =>
     total(samples, (sample) => (figure(sample) ?? 0) * sample.spanMs) / periodMs(period);
   const sent = rate(({ sentBytes, spanMs }) => ((sentBytes ?? 0) * 1000) / spanMs);
-  const isRead = !isByCount && (!isByBytes || sent > rate(clientBytes) / 2);
   const traffic = trafficInPeriod(facts.nodes, period);
+  // Watches and standbys multiply what a writer sends.
+  const busiest = loadSourceOfRise(facts.nodes, period, trafficRankings.bytes)?.rows ?? [];
+  const isByWriter = total(busiest, bytesReceived) > total(busiest, ({ sentBytes }) => sentBytes);
+  const isRead = !isByCount && (!isByBytes || (sent > rate(clientBytes) / 2 && !isByWriter));
   const worst = isByBytes ? traffic.largest[0] : costliestRead(traffic);
   const caller =
     worst && `${clientName(worst.client)} with ${worst.method}${worst.prefix ? ` under "${worst.prefix}"` : ''}`;
   const reader = worst ? loadSourceOfClient(worst.client, traffic) : null;
-  const did = isByBytes ? `read ${formatBytes(sent)} per second` : 'sent costly reads';
+  const did = isByBytes
+    ? `${isMostlyEvents(traffic) ? 'caused watch events of' : 'read'} ${formatBytes(sent)} per second`
+    : 'sent costly reads';
   const example = worst && {
     ...periodEndingAt(traffic.atUnixMs - worst.agoMs, worst.tookMs),
     text: `One request from ${caller} transferred ${formatBytes(totalTrafficBytes(worst))} and took ${durationText(worst.tookMs)}.`,

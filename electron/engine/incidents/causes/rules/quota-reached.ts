@@ -57,7 +57,11 @@ export const quotaReachedRule: CauseRule = {
           : { text: `Puts through ${nodeNamesOf(full)} were refused`, reach: 'node' },
         evidence: [
           ...reported.slice(0, 1),
-          chartEvidence(episode, nodeSeriesKeys(full, 'residentBytes'), `Memory usage of ${nodeNamesOf(full)}.`),
+          chartEvidence(
+            episode,
+            nodeSeriesKeys(full, 'residentBytes'),
+            `The database was at its quota on ${nodeNamesOf(full)}.`,
+          ),
         ],
         details: { demand: filled.demand },
       };
