@@ -117,6 +117,7 @@ export class NodeStandby {
       source: this.#duty?.source.name ?? 'its source',
       stage: state.stage === 'promoted' && this.#isDetached ? 'released' : state.stage,
       lagMs: since(syncedAtUnixMs),
+      pace: leader?.pace,
       verifiedMsAgo: since(verifiedAtUnixMs),
       stop,
       failure: leader?.failure ?? null,

@@ -90,6 +90,10 @@ export class StandbyLeader {
     return (isStandbyStage(this.#state?.stage) ? (of('probe') ?? of('mirror') ?? of('follow')) : of('guard')) ?? null;
   }
 
+  get pace(): LagMeter['pace'] {
+    return this.#lag.pace;
+  }
+
   /** Never rejects. `requests`: a meter that has done most of its work already. */
   async promote(
     order: PromotionOrder,

@@ -33,6 +33,8 @@ export interface ConditionOccurrence {
   readonly headline?: string;
   /** The occurrence has lasted at least this long when it is first seen. */
   readonly hasLastedMs?: number;
+  /** Dates the occurrence. Unlike `hasLastedMs`, it does not shorten the wait for an incident or alert. */
+  readonly beganMsAgo?: number;
   /** The occurrence is too minor to affect the cluster's health. */
   readonly isSlight?: boolean;
   /** What the evidence shows about its cause. Default: the row's `cause`, at `node`. */

@@ -36,6 +36,8 @@ export interface HealthProblem extends Affected, Words, WithLastErrors {
   readonly past: Words;
   /** The problem has lasted at least this long when it is first seen. */
   readonly hasLastedMs?: number;
+  /** Dates the problem, but does not shorten the wait for an incident or alert. */
+  readonly beganMsAgo?: number;
 }
 
 export interface ProblemSubject extends Affected {
@@ -125,7 +127,7 @@ export function healthProblemOf(
   { id, name, ...place }: ProblemSubject,
   found: ConditionOccurrence,
 ): HealthProblem {
-  const { text, part, hasLastedMs } = found;
+  const { text, part, hasLastedMs, beganMsAgo } = found;
   const { kind, level } = incidentKindOf(condition);
   const titleOf = (says: string) => `${name} ${says}${part ? `: ${part}` : ''}`;
   const [present, past] = healthConditions[condition].says;
@@ -139,6 +141,7 @@ export function healthProblemOf(
     text: text[0],
     past: { title: titleOf(past), text: text[1] },
     ...(hasLastedMs !== undefined && { hasLastedMs }),
+    ...(beganMsAgo !== undefined && { beganMsAgo }),
     ...withLastErrors(lastErrorsOf([found])),
   };
 }

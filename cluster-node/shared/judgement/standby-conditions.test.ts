@@ -43,3 +43,10 @@ it('a promoted standby cluster that no client has reached counts as an outage on
     hasLastedMs: 30_000,
   });
 });
+
+it('the problem of a standby that is behind gives its lag and its pace, and is dated by the lag', () => {
+  const pace = { spanMs: 20_000, written: 140, copied: 30 };
+  const [problem] = healthProblemsOf(verdictOn([serving({ standby: { ...closeStandby, lagMs: 51_000, pace } })]));
+  expect(problem?.text).toMatch(/the last 51 s\. Within 20 s, it copied 30 revisions while the source wrote 140\.$/);
+  expect(problem?.beganMsAgo).toBe(51_000);
+});

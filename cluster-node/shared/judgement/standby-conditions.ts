@@ -70,13 +70,20 @@ export function describeStandby(situation: Pick<ClusterSituation, 'nodes'>): [st
 }
 
 /** null: the standby keeps up with its source, or is no standby any more. */
-export function standbyFailureOf({ stage, stop, lagMs, source, failure }: StandbyReport): DutyFailure | null {
+export function standbyFailureOf({ stage, stop, lagMs, pace, source, failure }: StandbyReport): DutyFailure | null {
   if (!isStandbyStage(stage)) return null;
   const lastError = failure ?? undefined;
   if (stop !== null)
     return { condition: 'standbyStopped', text: `${STANDBY_STOP_TEXTS[stop]} The standby keeps its data.`, lastError };
   if (lagMs !== null && lagMs < STANDBY_BEHIND_AFTER_MS) return null;
-  return { condition: 'standbyBehind', text: `The standby may lack the latest writes of ${source}.`, lastError };
+  const sentences = [
+    lagMs === null
+      ? `The standby has not caught up with ${source} yet.`
+      : `The standby may lack the writes of ${source} from the last ${formatLag(lagMs)}.`,
+    pace &&
+      `Within ${formatLag(pace.spanMs)}, it copied ${pluralize(pace.copied, 'revision')} while the source wrote ${pace.written}.`,
+  ];
+  return { condition: 'standbyBehind', text: sentences.filter(Boolean).join(' '), lastError };
 }
 
 function following(condition: DutyFailure['condition']): HealthCondition['rule'] {
@@ -84,7 +91,9 @@ function following(condition: DutyFailure['condition']): HealthCondition['rule']
     const report = reportOf(now);
     // Without a quorum the standby cannot follow, which has its own condition.
     const found = now.quorum.hasQuorum && report ? standbyFailureOf(report) : null;
-    return found?.condition === condition && { ...tenselessOccurrence(found.text), lastError: found.lastError };
+    if (found?.condition !== condition) return null;
+    const beganMsAgo = condition === 'standbyBehind' ? (report?.lagMs ?? 0) : 0;
+    return { ...tenselessOccurrence(found.text), lastError: found.lastError, beganMsAgo };
   });
 }
 
@@ -302,7 +311,7 @@ export const standbyConditions = {
     health: 'warn',
     says: ['is falling behind its source', 'fell behind its source'],
     advice: () =>
-      "Check the source, and that the standby's hosts reach it. If its certificate or password has changed, create the standby again, which keeps its data if the source is the same cluster. If the source is lost, promote the standby.",
+      "Check that the source works, and that the network and the standby's hosts keep up with its writes. Create the standby again only if the last error shows that the source refuses it. Promote it only if the source is lost.",
     runbook: 'site-lost',
   },
   sourceNotFrozen: {

@@ -25,6 +25,8 @@ export const standbyReportSchema = z.object({
   stage: standbyStageSchema,
   /** The standby has every write that its source had acknowledged this long ago. null: it has never caught up. */
   lagMs: z.number().min(0).nullable(),
+  /** The revisions that the source wrote and the standby copied in a recent period. Missing: not measured. */
+  pace: z.object({ spanMs: z.number(), written: z.number(), copied: z.number() }).optional(),
   /** Time since all keys were found equal to the source's. null: never. */
   verifiedMsAgo: z.number().min(0).nullable(),
   stop: standbyStopSchema.nullable(),
