@@ -4,6 +4,7 @@ import { withLastErrors } from '../../shared/contract/common/last-error.ts';
 import type { AlertSilence } from '../../shared/contract/services/alert-settings.ts';
 import { CAUSE_DATING_MS } from '../../shared/judgement/causes/ranking.ts';
 import { healthConditionNames } from '../../shared/judgement/judge.ts';
+import { networkPathConditions } from '../../shared/judgement/link-conditions.ts';
 import {
   MAX_OBSERVATION_SPAN_MS,
   MAX_PAUSE_UNITS,
@@ -59,7 +60,10 @@ export class AlertTable {
   /** When each alert was last seen by any node, as far as this node knows. */
   readonly #sighted = new Map<string, ClockTimes>();
   /** Problems without an open alert. `lead`: the polls that found the problem, minus those that did not. */
-  readonly #suspected = new Map<string, { readonly since: ClockTimes; lead: number }>();
+  readonly #suspected = new Map<
+    string,
+    { readonly trouble: LocatedHealthProblem; readonly since: ClockTimes; lead: number }
+  >();
   readonly #recurrences = new RecurrenceTracker<LocatedHealthProblem>();
   /** The causes for which an alert about short episodes has been sent since it last was closed. */
   readonly #namedCauses = new Map<string, Set<string | undefined>>();
@@ -95,13 +99,20 @@ export class AlertTable {
     const found = new Map(this.#outage.take(held).map((trouble) => [this.#keyOf(trouble), trouble]));
     const present = new Set(input.findings.found.map(suspectOf));
     for (const [key, suspicion] of this.#suspected)
-      if (!present.has(key) && --suspicion.lead < 0) this.#suspected.delete(key);
+      if (!present.has(key) && !input.findings.isWithheld(suspicion.trouble) && --suspicion.lead < 0)
+        this.#suspected.delete(key);
     // Reduced fault tolerance comes last, because it is reported together with the missing node.
     const inOrder = [...found].toSorted(
       ([, a], [, b]) => Number(a.kind === 'noMargin') - Number(b.kind === 'noMargin'),
     );
     for (const [key, trouble] of inOrder) this.#see(key, trouble, input);
-    for (const recurrence of this.#recurrences.take(input.findings.found, input.nowMs, input.afterMs)) {
+    const unreported = input.findings.found.filter((trouble) => !isSustained(this.#alerts.get(this.#keyOf(trouble))));
+    for (const recurrence of this.#recurrences.take(
+      unreported,
+      input.nowMs,
+      input.afterMs,
+      input.findings.isWithheld,
+    )) {
       const key = this.#keyOf(recurrence.trouble);
       if (this.#seeRecurring(key, recurrence, input)) found.set(key, recurrence.trouble);
     }
@@ -173,7 +184,7 @@ export class AlertTable {
 
   #see(key: string, trouble: LocatedHealthProblem, input: AlertTableInput): void {
     const known = this.#alerts.get(key);
-    if (known?.endedAtUnixMs === null && known.recurredAtUnixMs === undefined) {
+    if (known && isSustained(known)) {
       // An outage that ends with an election is still recorded as a lost quorum. After a healthy spell, which an alert
       // that has relapsed outlasts, the trouble is a new one.
       const wasWorse =
@@ -183,9 +194,17 @@ export class AlertTable {
           healthConditionNames.indexOf(trouble.condition);
       // A node that has just returned sees only the end of an outage, so it keeps the alert's text.
       const isNewcomer = isOutage(trouble) && !this.#outage.isSettled;
+      // While a fault of the network fades, its last bad link points at a healthy node too.
+      const isBlurred =
+        trouble.condition in networkPathConditions &&
+        trouble.condition === known.finding &&
+        known.nodeIds.length > 0 &&
+        trouble.nodeIds.length > known.nodeIds.length &&
+        known.nodeIds.every((nodeId) => trouble.nodeIds.includes(nodeId));
       // A crashing node is also silent after each crash, so the alert keeps the text about crashes.
       const keepsWords =
-        trouble.condition !== 'nodeCrashing' && (wasWorse || isNewcomer || known.finding === 'nodeCrashing');
+        trouble.condition !== 'nodeCrashing' &&
+        (wasWorse || isNewcomer || isBlurred || known.finding === 'nodeCrashing');
       // Receivers identify an alert by the kind of its condition, so the condition is kept.
       const kept = key === ownKeyOf(trouble) ? {} : { condition: known.condition };
       const errors = withLastErrors(known.lastErrors, trouble.lastErrors);
@@ -195,8 +214,10 @@ export class AlertTable {
       return;
     }
     const lastedMs = isOutage(trouble) ? Math.min(trouble.hasLastedMs ?? 0, input.afterMs / 2) : 0;
-    const since = { nowMs: input.nowMs - lastedMs, unixMs: input.unixMs - lastedMs };
-    const suspicion = this.#suspected.get(suspectOf(trouble)) ?? { since, lead: 0 };
+    const beganMsAgo = isOutage(trouble) ? lastedMs : (trouble.beganMsAgo ?? trouble.hasLastedMs ?? 0);
+    const earliestUnixMs = isOutage(trouble) ? 0 : Math.min(known?.endedAtUnixMs ?? 0, input.unixMs);
+    const since = { nowMs: input.nowMs - lastedMs, unixMs: Math.max(input.unixMs - beganMsAgo, earliestUnixMs) };
+    const suspicion = this.#suspected.get(suspectOf(trouble)) ?? { trouble, since, lead: 0 };
     // Cap the count, so that a long problem does not stay suspected long after it has ended.
     suspicion.lead = Math.min(suspicion.lead + 1, 4);
     this.#suspected.set(suspectOf(trouble), suspicion);
@@ -330,6 +351,11 @@ function withErrorsOfReturned(alert: Alert, { returned }: AlertFindings) {
     alert.lastErrors,
     own.map(({ error }) => error),
   );
+}
+
+/** The alert is open, and is not about short episodes. */
+function isSustained(alert: Alert | undefined): boolean {
+  return alert?.endedAtUnixMs === null && alert.recurredAtUnixMs === undefined;
 }
 
 function ownKeyOf({ key, level }: LocatedHealthProblem): string {

@@ -56,7 +56,7 @@ test("the alert about a node that died without telling its peers why has only wh
   site.extras.set(3, { lastExit: { lastError: 'SIGTRAP', backAtUnixMs: START_UNIX_MS + site.nowMs } });
   await site.run(10);
   const [firing, resolved] = textsOf('nodeDown');
-  expect(firing).toContain(`The node has not said why.\nLast error of node-3: a peer cannot connect to it: ${refused}`);
+  expect(firing).toContain(`The node has not said why.\nLast error of node-3: node-1 cannot connect to it: ${refused}`);
   expect(firing).not.toMatch(/firewall|cause/i);
   expect(resolved).toContain('Last error of node-3: SIGTRAP');
 });

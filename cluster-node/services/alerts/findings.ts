@@ -6,14 +6,19 @@ import { isMajority } from '../../shared/contract/cluster/configuration.ts';
 import { isStoppedByAlarm } from '../../shared/contract/common/alarms.ts';
 import { type IncidentKind, isOutage } from '../../shared/contract/common/conditions.ts';
 import { formatList } from '../../shared/contract/common/wording.ts';
-import type { LocatedError } from '../../shared/contract/common/last-error.ts';
+import { type LocatedError, withLastErrors } from '../../shared/contract/common/last-error.ts';
 import type { NodeExitDetails } from '../../shared/contract/common/error-kinds.ts';
 import { backupAlertIn } from '../../shared/contract/services/backups.ts';
 import { adviceOnDiagnosis } from '../../shared/judgement/causes/diagnosis.ts';
 import { describeAffectedClients } from '../../shared/judgement/client-words.ts';
 import { nodeNameLookup } from '../../shared/judgement/condition.ts';
 import { type HealthEvidence, type NodeEvidence, nodeStrainOf } from '../../shared/judgement/evidence.ts';
-import { describeFindingCause, describeMainCause, mainCauseOf } from '../../shared/judgement/headline.ts';
+import {
+  conditionPhrase,
+  describeFindingCause,
+  describeMainCause,
+  mainCauseOf,
+} from '../../shared/judgement/headline.ts';
 import {
   type HealthConditionName,
   healthConditions,
@@ -68,6 +73,8 @@ export interface AlertFindings {
   readonly returned: readonly ReturnedNode[];
   /** Clients can write, at this node or at others. */
   readonly isServed: boolean;
+  /** Whether the problem's node is still missing, and only an outage keeps it out of `found`. */
+  readonly isWithheld: (trouble: LocatedHealthProblem) => boolean;
   /** Whether this node cannot evaluate the alert now. Such an alert keeps its state. */
   readonly isUnknown: (alert: { readonly kind: IncidentKind; readonly nodeIds: readonly string[] }) => boolean;
 }
@@ -97,6 +104,9 @@ export function alertFindingsOf(known: ClusterVitals): AlertFindings {
       .flatMap((trouble) => byClient(withUnservedClients(placed(trouble, verdict, known), known), verdict)),
     returned: returnedNodesIn(known),
     isServed: hasQuorum === true && verdict.level !== 'bad',
+    // A node that hears nobody may itself be the missing one.
+    isWithheld: ({ kind, nodeIds }) =>
+      underLeader.has(kind) && (!hasQuorum || isStalled) && reports.size > 1 && nodeIds.some(isUnheard),
     isUnknown: (alert) =>
       isOutage(alert)
         ? isUnproven
@@ -271,8 +281,14 @@ function asAlone(verdict: HealthVerdict, { members, self, reports }: ClusterVita
     : 'It cannot determine whether they are down or the network has failed.';
   const text = `${own.name} has lost contact with all other nodes and accepts no writes. ${why}`;
   const nodes = verdict.situation.nodes.filter(({ memberSlot }) => memberSlot === self);
+  // The other nodes may be healthy, so the failed connections are this node's errors.
+  const errors = (reports.get(self)?.linkErrors ?? []).map(({ memberSlot, lastError }) => ({
+    nodes: [own.name],
+    text: `it cannot connect to ${nodeNameLookup(verdict.situation)(memberSlot)}: ${lastError}`,
+  }));
   return {
     text: [text, ...circumstancesIn(verdict)].join(' '),
+    ...withLastErrors(errors),
     ...(isUnroutable &&
       ({ causeName: 'linkCut', advice: adviceIn({ diagnosis: { name: 'linkCut', nodes } }) } as const)),
     nodeIds: [],
@@ -308,9 +324,15 @@ function adviceIn(finding: Pick<HealthFinding, 'diagnosis'>, alike = [finding]):
 }
 
 /** The findings that a console shows beside an outage, and that have no alert of their own. */
-function circumstancesIn({ findings }: HealthVerdict): string[] {
+function circumstancesIn(verdict: HealthVerdict): string[] {
+  const { findings, situation, level } = verdict;
+  // Without a quorum, the alert lists the missing nodes as its place.
+  const absent = level === 'bad' && situation.quorum.hasQuorum ? findings.filter(({ node }) => node?.absence) : [];
   const busy = findings.flatMap(({ condition, node }) => (condition === 'hostBusy' && node ? node.name : []));
   return [
+    ...absent
+      .filter((one) => one.health === 'warn' && one !== mainCauseOf(verdict))
+      .map((one) => `${one.node?.name} ${conditionPhrase(one, 1)}.`),
     ...findings.filter(({ condition }) => condition === 'faultInjected').map(({ text }) => text[0]),
     ...(busy.length > 0 ? [`CPU is overloaded on ${formatList(busy)}.`] : []),
   ];

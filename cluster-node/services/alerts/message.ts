@@ -55,6 +55,7 @@ export function alertItemOf({ alert, of, isUpdate }: AlertNotice, { cluster, clu
   const { key, text, where, sinceUnixMs, endedAtUnixMs, missedSinceUnixMs, wasCutOff } = alert;
   const { kind, level } = alertConditionOf(alert);
   const { todo, runbook } = adviceOf(alert);
+  const pastTitle = wasCutOff ? `${cluster} had a node that was cut off` : alert.pastTitle;
   const missed =
     missedSinceUnixMs === null ? '' : `The problem has been intermittent since ${formatUtcText(missedSinceUnixMs)}.`;
   const lines =
@@ -64,7 +65,7 @@ export function alertItemOf({ alert, of, isUpdate }: AlertNotice, { cluster, clu
           text,
           ...lastErrorLines(alert),
           where && `Where: ${where}`,
-          `Since: ${formatUtcText(sinceUnixMs)}`,
+          `Since: ${formatUtcText(sinceUnixMs)} or earlier`,
           missed,
           todo ? `What to do: ${todo}${runbook ? ` See: synod runbook ${runbook}` : ''}` : '',
         ]
@@ -73,7 +74,7 @@ export function alertItemOf({ alert, of, isUpdate }: AlertNotice, { cluster, clu
           of === 'missed' ? `This could not be reported in time. The report was: “${text}”` : '',
           ...lastErrorLines(alert),
           where && `Where: ${where}`,
-          `From ${formatUtcText(sinceUnixMs)} to ${formatUtcText(endedAtUnixMs)} (${formatDuration(roundDuration(endedAtUnixMs - sinceUnixMs))})`,
+          `Seen from ${formatUtcText(sinceUnixMs)} to ${formatUtcText(endedAtUnixMs)} (${formatDuration(roundDuration(endedAtUnixMs - sinceUnixMs))})`,
           missed,
         ];
   return {
@@ -86,7 +87,7 @@ export function alertItemOf({ alert, of, isUpdate }: AlertNotice, { cluster, clu
       cluster_id: clusterId,
       subject: escapeUnprintable(key.slice(kind.length + 1, -level.length - 1)),
     },
-    summary: escapeUnprintable(endedAtUnixMs === null ? alert.title : alert.pastTitle),
+    summary: escapeUnprintable(endedAtUnixMs === null ? alert.title : pastTitle),
     lines: lines.filter((line) => line !== '').map(escapeUnprintable),
     sinceUnixMs,
     endedAtUnixMs,

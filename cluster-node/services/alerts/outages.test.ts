@@ -54,7 +54,7 @@ test('an outage pages the operator only once, even if its kind changes and all n
   }
   site.extras.clear();
   await site.run(30);
-  expect(delivered(site)).toEqual(['+ orders refuses puts', '- orders served no clients']);
+  expect(delivered(site)).toEqual(['+ orders refuses puts', '- orders failed to serve clients']);
   expect(
     site
       .told()
@@ -274,4 +274,68 @@ test.each([
   }
   await site.run(120);
   expect(delivered(site)).toEqual(expected);
+});
+
+const linesOf = (site: Site) =>
+  site.messages.flatMap(({ notices }) => notices.flatMap((notice) => alertItemOf(notice, SENDER).lines));
+
+test("a cut-off node's alert shows its failed connections as its own, and is not resolved as a lost quorum", async () => {
+  const site = await calm();
+  site.cut.add('1-2').add('2-3');
+  site.extras.set(2, { linkErrors: [{ memberSlot: 3, lastError: 'no answer' }] });
+  await site.run(40);
+  site.cut.clear();
+  site.extras.clear();
+  await site.run(30);
+  expect(delivered(site)).toEqual([OF_LONE_NODE[0], '- orders had a node that was cut off']);
+  expect(new Set(linesOf(site).filter((line) => line.startsWith('Last error')))).toEqual(
+    new Set(['Last error of node-2: it cannot connect to node-3: no answer']),
+  );
+});
+
+test('a node that stays away while writes stall on and off is one absence, which the outage names and which is dated from its start', async () => {
+  const site = await calm();
+  site.extras.set(3, { writePendingMs: 9000 });
+  await site.run(40);
+  site.extras.clear();
+  await site.run(100);
+  site.messages.length = 0;
+  const downAtUnixMs = START_UNIX_MS + site.nowMs;
+  site.down.add(3);
+  await site.run(10);
+  for (let time = 0; time < 4; time++) {
+    site.extras.set(1, { serving: { ...quiet, stalledMs: 9000 } });
+    await site.run(12);
+    site.extras.clear();
+    await site.run(4);
+  }
+  await site.run(5);
+  expect(delivered(site, 'warning')).toEqual([
+    '+ node-3 of orders does not respond',
+    '+ orders tolerates no further failure',
+  ]);
+  expect(linesOf(site)[0]).toContain('node-3 does not respond');
+  const warnings = site.alerter(1).status.firing.filter(({ level }) => level === 'warn');
+  expect(Math.max(...warnings.map(({ sinceUnixMs }) => sinceUnixMs - downAtUnixMs))).toBeLessThan(5000);
+});
+
+test('the alert on a hanging disk is dated from the start of the pending write', async () => {
+  const site = await calm();
+  const seenAtUnixMs = START_UNIX_MS + site.nowMs;
+  site.extras.set(3, { writePendingMs: 5500 });
+  await site.run(30);
+  expect(site.messages[0]?.notices[0]?.alert.sinceUnixMs).toBeLessThan(seenAtUnixMs);
+  expect(linesOf(site)).toContainEqual(expect.stringMatching(/^Since: .* or earlier$/));
+});
+
+test("the alert on a node's lossy links does not come to name a healthy node while the loss fades", async () => {
+  const site = await calm();
+  const lossy = { lossyLinks: [{ memberSlot: 3, isProven: true }] };
+  site.extras.set(1, lossy).set(2, lossy);
+  await site.run(45);
+  site.extras.delete(2);
+  await site.run(4);
+  site.extras.clear();
+  await site.run(30);
+  expect(linesOf(site).filter((line) => line.startsWith('Where'))).toEqual(Array(2).fill('Where: node-3 (10.0.0.3)'));
 });

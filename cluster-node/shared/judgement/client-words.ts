@@ -107,7 +107,7 @@ export function describeClientFinding(finding: ClientFinding, nameOf: (slot: num
   const at = formatList(memberSlots.map(nameOf));
   if (client !== undefined && failure !== undefined) {
     if (kind === 'timedOut' && !mayBeNew)
-      return `${client} keeps calling ${at}, and its requests fail without a leader.`;
+      return `${client} keeps calling ${at}, and its requests fail. No leader is known there.`;
     if (kind === 'keysMissing')
       return `${client} had been reading keys at ${at}, and finds none since a large deletion.`;
     const what =

@@ -105,7 +105,7 @@ export const outageConditions = {
       const kind = stoppedBy(now);
       return kind !== null && kind !== 'stalled' && kind !== 'putsRefused' && clientsFailing(now);
     }),
-    says: ['serves no clients', 'served no clients'],
+    says: ['is failing to serve clients', 'failed to serve clients'],
   },
 } as const satisfies Record<string, HealthCondition>;
 
@@ -307,7 +307,6 @@ export const warningConditions = {
     says: ['has a client whose certificate needs renewal', 'had a client whose certificate needed renewal'],
     advice: () =>
       "Renew the certificate where it was issued, give the client the new files, and make the client reconnect. Replacing the cluster's certificates also renews the client certificates that Synod issued.",
-    remedies: ['rotateCertificates'],
   },
   clientCertificateShortLived: {
     rule: clusterHealthRule((now) => {

@@ -137,13 +137,10 @@ export const clientPortConditions = {
 export function lastLinkErrorOf(node: NodeEvidence, { nodes }: ClusterSituation): string | undefined {
   const errorOf = (from: NodeEvidence, to: NodeEvidence) =>
     from.report?.linkErrors?.find(({ memberSlot }) => memberSlot === to.memberSlot)?.lastError;
-  const incoming = nodes.map((peer) => errorOf(peer, node)).find(Boolean);
-  if (incoming !== undefined) return describeIncomingLinkError(incoming);
-  const outgoing = nodes
-    .filter(mayWork)
-    .map((peer) => errorOf(node, peer))
-    .find(Boolean);
-  return outgoing && `it cannot connect to a peer: ${outgoing}`;
+  const caller = nodes.find((peer) => errorOf(peer, node));
+  if (caller) return describeIncomingLinkError(caller.name, errorOf(caller, node) ?? '');
+  const called = nodes.find((peer) => mayWork(peer) && errorOf(node, peer));
+  return called && `it cannot connect to ${called.name}: ${errorOf(node, called)}`;
 }
 
 const mayWork = ({ absence }: NodeEvidence) => absence === null || mayWorkByAbsenceReason[absence];

@@ -55,3 +55,31 @@ test.each([
   });
   expect(seen.at(-1)?.map(({ spells }) => spells.length)).toEqual(expected);
 });
+
+const atNode = (condition: 'nodeSilent' | 'nodeDown' | 'diskHangs') =>
+  healthProblemOf(condition, { id: 'n', name: 'node-1', clusterId: 'c', hostId: 'h' }, tenselessOccurrence('Away.'));
+
+test.each([
+  ['with a cause', { ...atNode('diskHangs'), causeName: 'slowDisk' } as const],
+  ['without a cause', atNode('nodeDown')],
+])("a node's silences do not add up with an earlier episode of another condition %s", (_, first) => {
+  const recurrences = new RecurrenceTracker();
+  const seen = Array.from({ length: 40 }, (_one, second) =>
+    recurrences.take(second % 10 < 4 ? [] : [second < 10 ? first : atNode('nodeSilent')], second * 1000, 10_000),
+  );
+  expect(seen.flat()).toEqual([]);
+});
+
+test.each([
+  [true, 0],
+  [false, 1],
+])(
+  'the failed starts of a node are several episodes only if it has worked between them (away: %s)',
+  (isAway, count) => {
+    const recurrences = new RecurrenceTracker();
+    const seen = Array.from({ length: 45 }, (_, second) =>
+      recurrences.take(second % 5 === 0 ? [] : [atNode('nodeDown')], second * 1000, 10_000, () => isAway),
+    );
+    expect(seen.at(-1)).toHaveLength(count);
+  },
+);

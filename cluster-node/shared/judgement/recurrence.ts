@@ -47,12 +47,25 @@ export function problemReportDelayMs({ condition }: Pick<HealthProblem, 'conditi
 export class RecurrenceTracker<T extends HealthProblem> {
   readonly #spells = new Map<string, readonly Spell<T>[]>();
   #checkedAtMs = -Infinity;
+  /** The problems whose last episode has not been seen to end. */
+  #ongoing = new Map<string, T>();
 
-  /** Call once for each observation, in order. Returns the recurring problems, even between their episodes. */
-  take(troubles: readonly T[], nowMs: number, unitMs: number): ProblemRecurrence<T>[] {
+  /**
+   * Call once for each observation, in order. Returns the recurring problems, even between their episodes. A node's
+   * episode goes on while `isNodeAway`, even if the observation does not show why.
+   */
+  take(
+    troubles: readonly T[],
+    nowMs: number,
+    unitMs: number,
+    isNodeAway: (trouble: T) => boolean = () => false,
+  ): ProblemRecurrence<T>[] {
+    const earlierOngoing = this.#ongoing;
+    this.#ongoing = new Map([...earlierOngoing].filter(([, one]) => one.kind === 'nodeDown' && isNodeAway(one)));
     for (const trouble of troubles.filter(addsUp)) {
       const spells = (this.#spells.get(trouble.key) ?? []).filter(({ toMs }) => nowMs - toMs < WINDOW_UNITS * unitMs);
-      const before = spells.at(-1)?.toMs === this.#checkedAtMs ? spells.pop() : undefined;
+      const before = earlierOngoing.has(trouble.key) ? spells.pop() : undefined;
+      this.#ongoing.set(trouble.key, trouble);
       const { fromMs = Math.max(this.#checkedAtMs, nowMs - MAX_OBSERVATION_SPAN_MS), trouble: earlier = trouble } =
         before ?? {};
       const keepsWords = earlier.causeName
@@ -86,10 +99,14 @@ export class RecurrenceTracker<T extends HealthProblem> {
   }
 }
 
-/** Only a known cause links episodes of different series. */
+/** What episodes without a known cause must share. An outage often changes its condition while it lasts. */
+const looksOf = ({ trouble }: Spell) => (isOutage(trouble) ? 'outage' : trouble.condition);
+
+/** Only a known cause links episodes of different series, or of different conditions. */
 function groupedByCause<One extends Spell>(all: readonly One[], unitMs: number): One[][] {
   const keys = seriesOf(all, unitMs).flatMap((series, at) => causesIn(series, unitMs).map((cause) => cause ?? at));
-  return [...Map.groupBy(all, (_, at) => keys[at]).values()];
+  const keyOf = (spell: One, at: number) => (typeof keys[at] === 'number' ? `${keys[at]} ${looksOf(spell)}` : keys[at]);
+  return [...Map.groupBy(all, keyOf).values()];
 }
 
 /** Splits the episodes wherever a problem had stopped recurring. */
@@ -106,16 +123,20 @@ function seriesOf<One extends Spell>(all: readonly One[], unitMs: number): One[]
   return found;
 }
 
-/** Episodes without a cause count towards the next cause, or else the last, unless they recur by themselves or it cannot explain them. */
+/**
+ * Episodes without a cause count towards the next cause, or else the last, unless they recur by themselves, or it cannot
+ * explain them, or it was seen only with other conditions.
+ */
 function causesIn(all: readonly Spell[], unitMs: number): HealthProblem['causeName'][] {
   const causes = all.map(({ trouble }) => trouble.causeName);
   for (let from = 0, to = 0; from < all.length; from = ++to) {
     while (to < all.length && causes[to] === undefined) to += 1;
     if (addingUp(all.slice(from, to), unitMs).length === 0) causes.fill(causes[to] ?? causes[from - 1], from, to);
   }
-  return all.map(({ trouble }, at) => {
-    const cause = causes[at];
-    return cause && (trouble.causeName || canExplainTrouble(cause, trouble)) ? cause : undefined;
+  return all.map((spell, at) => {
+    const [{ trouble }, cause] = [spell, causes[at]];
+    const isAlike = (one: Spell) => one.trouble.causeName === cause && looksOf(one) === looksOf(spell);
+    return cause && (trouble.causeName || (canExplainTrouble(cause, trouble) && all.some(isAlike))) ? cause : undefined;
   });
 }
 
@@ -170,7 +191,7 @@ function reworded<T extends HealthProblem>(trouble: T, howOften: string): T {
   const { title, text } = trouble.past;
   const past = {
     title: `${title} on several occasions`,
-    text: `${text} That happened ${howOften}.`,
+    text: `${text} That was seen ${howOften}.`,
   };
   return { ...trouble, ...past, past };
 }

@@ -125,6 +125,6 @@ test('a post-mortem lists a failure to connect to a running node, but not to one
   for (const memberSlot of [2, 3])
     node(1).events.push({ atUnixMs: at(22), kind: 'connectFailed', text: '', memberSlot, lastError: 'EHOSTUNREACH' });
   expect(explainIncident(facts).lastErrors).toEqual([
-    { nodes: ['node-2'], text: 'a peer cannot connect to it: EHOSTUNREACH' },
+    { nodes: ['node-2'], text: 'node-1 cannot connect to it: EHOSTUNREACH' },
   ]);
 });

@@ -72,7 +72,9 @@ test.skipIf(!hasReceivers)(
     const text = await until('the webhook', () =>
       posts.map(({ body }) => body?.text).find((one) => one?.includes('has no quorum')),
     );
-    expect(text).toMatch(/Where: .*\(127\.0\.0\.1\).*\nSince: .* UTC\n(.*\n)?What to do: .* synod runbook no-quorum/);
+    expect(text).toMatch(
+      /Where: .*\(127\.0\.0\.1\).*\nSince: .* UTC or earlier\n(.*\n)?What to do: .* synod runbook no-quorum/,
+    );
     expect(text).toMatch(/Console: synod:\/\/console\/#\/cluster\/c-\w+\/overview$/);
     const failures = await until('the failures', async () => {
       const found = (await survivor.sample()).alerts?.failures.filter(

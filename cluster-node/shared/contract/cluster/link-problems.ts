@@ -64,7 +64,8 @@ export const linkErrorsSchema = z
 export type LinkErrors = z.infer<typeof linkErrorsSchema>;
 
 /** The last error of the node at the far end of the link. */
-export const describeIncomingLinkError = (lastError: string) => `a peer cannot connect to it: ${lastError}`;
+export const describeIncomingLinkError = (peer: string, lastError: string) =>
+  `${peer} cannot connect to it: ${lastError}`;
 
 const MAX_PATH_FLAWS = 16;
 const MAX_PATH_FLAW_AGE_MS = 60_000;

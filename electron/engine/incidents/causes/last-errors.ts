@@ -47,14 +47,14 @@ function clientErrorsOf(node: NodeIncidentFacts): DatedError[] {
 /** Leaves out the failures to connect to a node that was not running, because its own record says more. */
 function linkErrorsIn({ nodes }: IndexedIncidentFacts): DatedError[] {
   return nodes
-    .flatMap((node) => eventsOf(node, 'connectFailed'))
-    .flatMap(({ memberSlot, lastError, fromUnixMs, toUnixMs }) => {
+    .flatMap((node) => eventsOf(node, 'connectFailed').map((event) => ({ caller: node.name, event })))
+    .flatMap(({ caller, event: { memberSlot, lastError, fromUnixMs, toUnixMs } }) => {
       const peer = nodes.find((one) => one.memberSlot === memberSlot);
       if (peer === undefined || lastError === undefined) return [];
       const period = { fromUnixMs, toUnixMs };
       const wasRunning = itemsDuring(peer.samples, period).length > 0;
       if (wasNodeDown(peer, widenPeriod(period, SAMPLE_SKEW_MS)) || (!wasRunning && peer.problem === null)) return [];
-      return { nodes: [peer.name], text: describeIncomingLinkError(lastError), ...period };
+      return { nodes: [peer.name], text: describeIncomingLinkError(caller, lastError), ...period };
     });
 }
 

@@ -117,7 +117,7 @@ describe('an incident', () => {
 
   it('joins outages that follow each other at once, but not those with service between them', () => {
     expect(after(['noQuorum', orders, 10, 20], ['clientsNotServed', orders, 21, 90])).toEqual([
-      '1 orders served no clients 10-90; orders had no quorum',
+      '1 orders failed to serve clients 10-90; orders had no quorum',
     ]);
     expect(after(['noQuorum', orders, 10, 20], ['clientsNotServed', orders, 25, 90])).toHaveLength(2);
   });
@@ -153,7 +153,7 @@ describe('an incident', () => {
         ['certificatesExpired', orders, 200, 260],
         ['clientsNotServed', orders, 203, 260],
       ),
-    ).toEqual(['1 orders served no clients 203-260; orders had expired certificates']);
+    ).toEqual(['1 orders failed to serve clients 203-260; orders had expired certificates']);
   });
 
   it('is reopened if its problem turns out to have continued while the cluster was not being monitored', () => {
@@ -186,12 +186,12 @@ it('repeated outages that are each too short for an incident form one incident t
 });
 
 it("a closed incident is not extended to short problems that are found later in the nodes' recorded metrics", () => {
-  const short = [150, 160, 170].map((from): Spell => ['nodeCutOff', first, from, from + 2]);
+  const short = [150, 160, 170].map((from): Spell => ['nodeDown', first, from, from + 2]);
   const spells: Spell[] = [['nodeDown', first, 10, 36], ...short];
   const log = watch(new IncidentLog(), spells, [0, 100]);
   log.change((kept) => kept.merge(watch(new IncidentLog(), spells, [0, 500]).symptoms, 500_000));
   expect(reported(log)).toEqual([
-    '2 node-1 of orders lost contact with the leader on several occasions 149-172',
+    '2 node-1 of orders was down on several occasions 149-172',
     '1 node-1 of orders was down 10-36',
   ]);
 });

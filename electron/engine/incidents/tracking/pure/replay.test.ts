@@ -59,6 +59,31 @@ describe("the nodes' recorded metrics, when searched for past incidents,", () =>
     (second) =>
       second > 40 && second <= 60 ? changes : {};
 
+  it('show a node that fails at every start as down once, and not on several occasions', () => {
+    const away = (second: number) => second > 40 && second <= 90;
+    const seeing =
+      (memberSlot: number): Change =>
+      (second) =>
+        away(second)
+          ? {
+              peers: [
+                { memberSlot, silentMs: 50 },
+                { memberSlot: 3, silentMs: 4000 },
+              ],
+            }
+          : {};
+    const lastRun = { way: 'failed', text: 'exited with an error', agoMs: 3000 } as const;
+    const events = seconds(45, 90, 5).map((second) => ({
+      atUnixMs: second * 1000,
+      kind: 'runBegan' as const,
+      text: '',
+      lastRun,
+    }));
+    const failing = { ...recording(3, (second) => (away(second) ? null : {})), events };
+    const all = found(recording(1, seeing(2)), recording(2, seeing(1)), failing);
+    expect(all.filter((one) => one.includes(' down'))).toEqual(['node-3 of orders is down 42-89']);
+  });
+
   it('show a loss of fault tolerance, a lost quorum and slow commits', () => {
     const others = [recording(2), recording(3)];
     const peers = [
@@ -126,7 +151,7 @@ describe("the nodes' recorded metrics, when searched for past incidents,", () =>
         meanwhile({ stalledMs: 0, servedMsAgo: 9000, peers: peers.filter(({ memberSlot }) => memberSlot !== slot) }),
       ),
     );
-    expect(found(...shut)).toEqual(['orders serves no clients 38-60']);
+    expect(found(...shut)).toEqual(['orders is failing to serve clients 38-60']);
     const events = [false, true].map((isOver) => ({
       atUnixMs: isOver ? 61_000 : 41_000,
       kind: 'alarm',

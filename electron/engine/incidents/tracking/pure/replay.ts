@@ -73,6 +73,7 @@ export function replaySymptoms(given: SymptomReplayInput): readonly TrackedSympt
         troubles,
         isUnknown: ({ hostId }) => situation.quorum.hasQuorum === null && hostId === null,
         isPlanned: isAccountedFor,
+        isNodeAway: ({ hostId }) => hostId !== null && missingIn(situation).includes(hostId),
         isInjected: () =>
           facts.faults?.some((one) => one.fromUnixMs <= atUnixMs && atUnixMs <= (one.toUnixMs ?? atUnixMs)) ?? false,
       },

@@ -20,6 +20,8 @@ export interface ProblemSnapshot {
   readonly isPlanned: (trouble: HealthProblem) => boolean;
   /** Whether a fault is active. The short faults of a drill do not count as a recurring problem. */
   readonly isInjected?: (trouble: HealthProblem) => boolean;
+  /** Whether the problem's node has not worked since, such as between two failed starts. */
+  readonly isNodeAway?: (trouble: HealthProblem) => boolean;
   /** Whether only the samples are late. That is not a problem of the cluster, so it does not count as recurring. */
   readonly isLate?: (trouble: HealthProblem) => boolean;
 }
@@ -74,7 +76,7 @@ export class SymptomLog {
       (trouble) => this.#open(trouble.key) !== undefined || !isPlanned(trouble),
     );
     const real = troubles.filter((trouble) => !isInjected?.(trouble) && !problems.isLate?.(trouble));
-    const recurrences = this.#recurrences.take(real, atUnixMs, ALERT_FACTOR * lastsMs);
+    const recurrences = this.#recurrences.take(real, atUnixMs, ALERT_FACTOR * lastsMs, problems.isNodeAway);
     this.recurring = recurrences.map(({ trouble }) => asRecurring(trouble));
     const present = new Set<string>();
     for (const trouble of troubles) {
@@ -109,7 +111,14 @@ export class SymptomLog {
   }
 
   #see(problem: HealthProblem, atUnixMs: number, lastsMs: number): void {
-    const { hasLastedMs = 0, causeName: named, causeNodes: nodes = [], isDueToFault, ...trouble } = problem;
+    const {
+      hasLastedMs = 0,
+      beganMsAgo = 0,
+      causeName: named,
+      causeNodes: nodes = [],
+      isDueToFault,
+      ...trouble
+    } = problem;
     const open = this.#open(trouble.key) ?? this.#reopen(trouble.key, atUnixMs - hasLastedMs);
     const known = this.#tracked.get(trouble.key);
     const goesOn = known !== undefined && atUnixMs - known.seenAtUnixMs <= Math.max(GAP_MS, lastsMs);
@@ -134,8 +143,9 @@ export class SymptomLog {
     const past = this.#steadiestPast(trouble, goesOn);
     const seen = { ...trouble, past, ...errors, seenAtUnixMs: atUnixMs, causes, causeName };
     if (open === undefined) {
+      const beganAtUnixMs = Math.min(sinceUnixMs, this.#beginning(trouble, atUnixMs - beganMsAgo));
       if (atUnixMs - sinceUnixMs >= lastsMs)
-        this.#add({ ...seen, beganAtUnixMs: sinceUnixMs, endedAtUnixMs: null, isEndKnown: false, foundIn: 'live' });
+        this.#add({ ...seen, beganAtUnixMs, endedAtUnixMs: null, isEndKnown: false, foundIn: 'live' });
     } else if (
       open.title !== trouble.title ||
       open.text !== trouble.text ||

@@ -66,7 +66,13 @@ export function currentProblems(fleet: Fleet, health: readonly HostHealthSummary
   const isInjected = ({ clusterId }: HealthProblem) =>
     clusters.some((one) => one.clusterId === clusterId && possiblyActiveFaults(one.faults).length > 0);
   const isLate = (trouble: HealthProblem) => clusters.some((one) => isOnlyLate(trouble, one));
-  return { atUnixMs, troubles, isUnknown, isPlanned: isAccountedFor, isInjected, isLate };
+  const isNodeAway = ({ clusterId, hostId }: HealthProblem) =>
+    clusters.some(
+      (one) =>
+        one.clusterId === clusterId &&
+        one.nodes.some((node) => node.hostId === hostId && node.condition === 'starting'),
+    );
+  return { atUnixMs, troubles, isUnknown, isPlanned: isAccountedFor, isInjected, isLate, isNodeAway };
 }
 
 /** Whether a node's sample is merely late: the console lacks it, but no peer reports the node as silent. */
