@@ -200,7 +200,9 @@ export async function findIncident(client: EngineClient, id: string) {
 
 async function show(client: EngineClient, id: string, options: Form): Promise<void> {
   const { incident, cluster, period } = await findIncident(client, id);
-  const isToRenew = cluster !== undefined && incident.kind === 'certificates' && incident.endedAtUnixMs === null;
+  const isOfOwnCertificates =
+    incident.kind === 'certificates' && incident.lead?.condition !== 'clientCertificateExpiring';
+  const isToRenew = cluster !== undefined && isOfOwnCertificates && incident.endedAtUnixMs === null;
   const explanation =
     (await client.causes.postMortem({ incidentId: incident.incidentId, timeZone: localTimeZone() }))?.explanation ??
     null;

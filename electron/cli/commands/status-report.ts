@@ -7,6 +7,7 @@ import {
   roundDuration,
 } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { lastErrorLines } from '../../../cluster-node/shared/contract/common/last-error.ts';
+import { describeFiringAlert } from '../../contract/model/alert-view.ts';
 import { labelKeysOf, labelOf } from '../../contract/model/labels.ts';
 import {
   type ClusterView,
@@ -111,7 +112,7 @@ function risksOf(cluster: ClusterView): Risk[] {
     },
     leaderSite?.isThere === false && leaderSite,
     health.level === 'ok' &&
-      Boolean(alerts?.firing?.length) && { text: `Firing: ${alerts?.firing?.map(({ title }) => title).join('; ')}.` },
+      Boolean(alerts?.firing?.length) && { text: `Firing: ${alerts?.firing?.map(describeFiringAlert).join('; ')}.` },
   ];
   return all.flatMap((risk) => risk || []);
 }

@@ -9,6 +9,7 @@ import {
   roundDuration,
 } from '../../../cluster-node/shared/contract/common/wording.ts';
 import { lastErrorLines } from '../../../cluster-node/shared/contract/common/last-error.ts';
+import { describeFiringAlert } from '../../contract/model/alert-view.ts';
 import { describeAuthor } from '../../contract/model/authors.ts';
 import { labelKeysOf, labelOf } from '../../contract/model/labels.ts';
 import type { ClusterView, HostView, NodeView } from '../../contract/model/model.ts';
@@ -126,7 +127,7 @@ function backupLines({ name, backups }: ClusterView): string[] {
   }
   const { lastAtUnixMs: last, trouble } = backups;
   const age = last ? `${formatDuration(Math.max(1000, roundDuration(Date.now() - last)))} ago` : 'unknown';
-  const line = `backups: ${last === null ? 'none yet' : `last successful backup ${age}`}; ${describeActiveBackupSchedule(backups)}`;
+  const line = `backups: ${last === null ? 'none yet' : `last ${trouble ? 'backup taken' : 'successful backup'} ${age}`}; ${describeActiveBackupSchedule(backups)}`;
   if (!trouble) return backups.warning ? [line, `  Warning: ${backups.warning}`] : [line];
   return [
     line,
@@ -156,7 +157,7 @@ function lossLines(cluster: ClusterView): string[] {
 
 function alertsLine({ alerts }: ClusterView): string[] {
   if (!alerts?.receivers.length) return [];
-  const firing = alerts.firing === null ? 'unknown' : alerts.firing.map(({ title }) => title).join('; ') || 'nothing';
+  const firing = alerts.firing === null ? 'unknown' : alerts.firing.map(describeFiringAlert).join('; ') || 'nothing';
   return [`alerts: to ${alerts.receivers.map(({ name }) => name).join(', ')}; firing: ${firing}`];
 }
 

@@ -7,6 +7,14 @@ import {
 } from '../../../cluster-node/shared/contract/services/alerts.ts';
 import { proxySchema } from '../../../cluster-node/shared/contract/services/outbound.ts';
 
+const shownAlertSchema = firingAlertSchema.extend({
+  /** The console does not see the problem now. An alert stays open until no node has seen it for a while. */
+  isUnconfirmed: z.literal(true).optional(),
+});
+
+export const describeFiringAlert = ({ title, isUnconfirmed }: z.infer<typeof shownAlertSchema>) =>
+  isUnconfirmed ? `${title} (reported earlier; this console does not see it now)` : title;
+
 export const alertReceiverKinds = ['alertmanager', 'webhook', 'mail', 'heartbeat'] as const;
 
 export const webhookFormatLabels: Readonly<Record<WebhookFormat, string>> = {
@@ -37,7 +45,7 @@ const alertsViewSchema = z.object({
   /** The active silences. `host` null: the whole cluster. */
   silences: z.array(z.object({ untilUnixMs: z.number(), host: z.string().nullable(), hostId: z.string().nullable() })),
   /** The alerts that are firing on any node. null: no node reports its alerts. */
-  firing: z.array(firingAlertSchema).nullable(),
+  firing: z.array(shownAlertSchema).nullable(),
   afterMs: z.number(),
   consoleUrl: z.string().nullable(),
 });

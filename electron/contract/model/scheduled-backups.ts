@@ -151,7 +151,7 @@ export function formatRetention({ hours, days, weeks }: BackupRetention = DEFAUL
   return `${hours}h,${days}d,${weeks}w`;
 }
 
-/** Such as "keeping 24 hourly, 7 daily and 4 weekly, encrypted, sent to /mnt/backups". */
+/** Such as "keeping 24 hourly, 7 daily and 4 weekly, encrypted, destination /mnt/backups". */
 export function describeBackupSettings(settings: BackupSettings): string {
   return `${describeHandling(summarizeBackupSettings(settings))}${describeServerEncryption(settings)}`;
 }
@@ -174,11 +174,11 @@ function describeKeep({ hours, days, weeks }: BackupRetention = DEFAULT_BACKUP_R
 }
 
 function describeHandling({ keep, isEncrypted, location }: BackupSettingsSummary): string {
-  const where = location === null ? 'on the hosts only' : `sent to ${location}`;
+  const where = location === null ? 'on the hosts only' : `destination ${location}`;
   return `keeping ${describeKeep(keep)}, ${isEncrypted ? 'encrypted' : 'not encrypted'}, ${where}`;
 }
 
-/** Such as "every 6 h, keeping 7 daily, encrypted, sent to /mnt/backups". */
+/** Such as "every 6 h, keeping 7 daily, encrypted, destination /mnt/backups". */
 export function describeBackupSchedule({ everyMs, handling }: BackupSchedule): string {
   return everyMs !== null && handling ? `every ${formatDuration(everyMs)}, ${describeHandling(handling)}` : 'off';
 }

@@ -3,14 +3,17 @@
 import { formatDuration, formatList, roundDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
 import type { AlertReceiver } from '../../../../cluster-node/shared/contract/services/alert-settings.ts';
 import { DEFAULT_ALERT_AFTER_MS } from '../../../../cluster-node/shared/contract/services/alerts.ts';
+import { healthProblemsOf } from '../../../../cluster-node/shared/judgement/health-problem.ts';
 import { type AlertsView, webhookFormatLabels } from '../../../contract/model/alert-view.ts';
 import { mailServerText } from '../../../contract/changes/alerts.ts';
 import type { HealthCaution } from '../../../contract/model/diagnoses.ts';
 import { alertDeliveryAdvice } from '../../../shared/delivery-advice.ts';
 import type { ClusterStatus } from './cluster-status.ts';
+import { healthVerdictOf } from './verdict.ts';
 
 /** undefined: nothing was ever set. */
-export function alertsOf({ cluster, members, hosts, nowUnixMs }: ClusterStatus): AlertsView | undefined {
+export function alertsOf(status: ClusterStatus): AlertsView | undefined {
+  const { cluster, members, hosts, nowUnixMs } = status;
   const settings = cluster.duties?.alerts;
   if (settings === undefined) return undefined;
   const reports = members.flatMap(({ name, sample }) => (sample?.alerts ? { node: name, ...sample.alerts } : []));
@@ -30,10 +33,22 @@ export function alertsOf({ cluster, members, hosts, nowUnixMs }: ClusterStatus):
       const hostId = members.find((member) => member.nodeId === nodeId)?.hostId;
       return hostId === undefined ? [] : [{ untilUnixMs, hostId, host: hosts.get(hostId)?.name ?? hostId }];
     }),
-    firing: reports.length === 0 ? null : [...firing.values()],
+    firing:
+      reports.length === 0
+        ? null
+        : [...firing.values()].map((alert) =>
+            isConfirmed(alert.key, status) ? alert : { ...alert, isUnconfirmed: true },
+          ),
     afterMs: settings.afterMs ?? DEFAULT_ALERT_AFTER_MS,
     consoleUrl: settings.consoleUrl ?? null,
   };
+}
+
+/** An alert's key begins with its kind. A host's problems are not judged with its cluster, and an outage may change its kind. */
+function isConfirmed(key: string, status: ClusterStatus): boolean {
+  const verdict = healthVerdictOf(status);
+  const kinds = ['host', ...healthProblemsOf(verdict).map(({ kind }) => kind)];
+  return verdict.level === 'bad' || kinds.some((kind) => key.startsWith(`${kind}/`));
 }
 
 function targetOf(receiver: AlertReceiver): string {

@@ -61,7 +61,10 @@ export async function benchSiteLost(args: readonly string[]): Promise<void> {
     await first.run(`cluster plan --file ${file}`);
     writeFileSync(file, written.replace('24h,7d,4w', '2h,1d'));
     await first.run(`cluster apply --file ${file} --yes`);
-    assert.match(await first.run('cluster status orders'), /keeping 2 hourly and 1 daily, encrypted, sent to https/);
+    assert.match(
+      await first.run('cluster status orders'),
+      /keeping 2 hourly and 1 daily, encrypted, destination https/,
+    );
 
     await first.run('kv del colour --yes');
     await first.run(`cluster restore ${name} --into orders --confirm orders`, { exitCode: 1 });
