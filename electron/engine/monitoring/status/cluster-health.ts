@@ -43,11 +43,11 @@ export function healthOf(status: ClusterStatus): ClusterView['health'] {
   // A console that is behind judges nodes that the cluster may no longer have.
   if (clients === null && level === 'bad' && !status.behind)
     remedies.push({ kind: 'readRunbook', runbook: 'no-quorum' });
-  if (findings.some(({ condition }) => documentedKindsOf(condition).incident?.[0] === 'certificates'))
+  const has = (...names: HealthConditionName[]) => findings.some(({ condition }) => names.includes(condition));
+  if (has('certificatesExpired', 'certificatesExpiring'))
     remedies.unshift({ kind: 'rotateCertificates', cluster: status.cluster.name });
   for (const { client } of activeClientLimitsIn(status.members.map(({ sample }) => sample?.serving)))
     remedies.push({ kind: 'unlimitClient', cluster: status.cluster.name, client });
-  const has = (...names: HealthConditionName[]) => findings.some(({ condition }) => names.includes(condition));
   if (has('standbyOutdated')) remedies.push({ kind: 'applyPlan', cluster: status.cluster.name });
   for (const cluster of standbysWithoutReceiversIn(status.members.map(({ sample }) => sample?.serving)))
     remedies.push({ kind: 'applyPlan', cluster });

@@ -59,7 +59,7 @@ describe("the nodes' recorded metrics, when searched for past incidents,", () =>
     (second) =>
       second > 40 && second <= 60 ? changes : {};
 
-  it('show a node that fails at every start as down once, and not on several occasions', () => {
+  it('show a node that fails at every start as one crash series, and not as down on several occasions', () => {
     const away = (second: number) => second > 40 && second <= 90;
     const seeing =
       (memberSlot: number): Change =>
@@ -81,7 +81,11 @@ describe("the nodes' recorded metrics, when searched for past incidents,", () =>
     }));
     const failing = { ...recording(3, (second) => (away(second) ? null : {})), events };
     const all = found(recording(1, seeing(2)), recording(2, seeing(1)), failing);
-    expect(all.filter((one) => one.includes(' down'))).toEqual(['node-3 of orders is down 42-89']);
+    expect(all).toEqual([
+      'node-3 of orders crashed 42-90',
+      'node-3 of orders has lost contact with the leader 42-90',
+      'orders tolerates no further failure 41-90',
+    ]);
   });
 
   it('show a loss of fault tolerance, a lost quorum and slow commits', () => {
