@@ -7,8 +7,11 @@ import { readFile } from 'node:fs/promises';
 import { isIPv4, type Socket, SocketAddress } from 'node:net';
 import { endianness } from 'node:os';
 
-/** The kernel gives up after 15 minutes, as it does with unacknowledged data. etcd gives up after at most 5. */
-export const KEEP_ALIVE = { enable: true, initialDelay: 20_000, interval: 10_000, count: 90 } as const;
+/**
+ * The kernel gives up after about 15 minutes, as it does with unacknowledged data. etcd gives up after at most 5. The count
+ * includes six spare probes for unreachable-clients.ts, which sends them early.
+ */
+export const KEEP_ALIVE = { enable: true, initialDelay: 20_000, interval: 10_000, count: 96 } as const;
 /** A connection that has not answered for this long gives way. */
 const MIN_SILENCE_MS = 40_000;
 /** Linux doubles the pause between retransmissions, within these bounds. */

@@ -20,6 +20,7 @@ class App {
       localPort: 2379,
       remoteAddress: client.address,
       remotePort: apps.push(this),
+      bytesRead: 0,
       errored: null as Error | null,
       setKeepAlive: (options: object) => this.keepAlives.push(options),
     };
@@ -53,7 +54,10 @@ async function run(seconds: number): Promise<string[]> {
   const names = new Set<string>();
   for (let second = 0; second < seconds; second++) {
     nowMs += 1000;
-    for (const { state, who } of apps) if (state === 'calling') rhythms.add(who, nowMs);
+    for (const { who, socket } of apps.filter(({ state }) => state === 'calling')) {
+      rhythms.add(who, nowMs);
+      socket.bytesRead += 1;
+    }
     await detector.poll(nowMs);
     for (const { names: client } of detector.read()) names.add(client?.certificate ?? '');
   }
@@ -109,4 +113,27 @@ it('a client that never called steadily is not reported when its host disappears
   await run(3);
   laptop.state = 'cutOff';
   expect(await run(300)).toEqual([]);
+});
+
+it('an idle connection that is cut off gets extra probes only once, however often another client pauses', async () => {
+  const [watcher, job] = [new App('watcher', 1), new App('job', 2)];
+  watcher.state = 'cutOff';
+  for (let round = 0; round < 10; round++) {
+    job.state = 'calling';
+    await run(10);
+    job.state = 'idle';
+    await run(10);
+  }
+  expect(watcher.keepAlives.filter((options) => options !== KEEP_ALIVE)).toHaveLength(1);
+});
+
+it('a client that has called again after a cut gets extra probes at the next cut', async () => {
+  const shop = new App('shop', 1);
+  for (let round = 0; round < 2; round++) {
+    shop.state = 'calling';
+    await run(30);
+    shop.state = 'cutOff';
+    await run(10);
+  }
+  expect(shop.keepAlives.filter((options) => options !== KEEP_ALIVE)).toHaveLength(2);
 });

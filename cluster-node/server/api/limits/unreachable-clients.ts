@@ -22,7 +22,7 @@ const REPORTED_MS = 3_600_000;
 
 export interface CallerConnection {
   readonly who: KeyedClient;
-  readonly socket: Pick<Socket, 'localPort' | 'remoteAddress' | 'remotePort' | 'errored'> & {
+  readonly socket: Pick<Socket, 'localPort' | 'remoteAddress' | 'remotePort' | 'errored' | 'bytesRead'> & {
     setKeepAlive(options: typeof PROBING | typeof KEEP_ALIVE): unknown;
   };
 }
@@ -39,6 +39,11 @@ export class UnreachableClientDetector {
   /** One connection of each silent client. */
   #probed: readonly CallerConnection[] = [];
   #unreachable: readonly Client[] = [];
+  /**
+   * The `bytesRead` of each connection that did not reply. It gets no more extra probes until it shows life: the kernel
+   * closes it after a fixed number of unanswered probes, so an idle watch would not survive a long outage.
+   */
+  readonly #unanswered = new WeakMap<CallerConnection['socket'], number>();
   #probedAtMs = 0;
   #checkAtMs = 0;
 
@@ -77,7 +82,8 @@ export class UnreachableClientDetector {
     this.#probed = [...steady, ...idle.take(MAX_PROBED)].slice(0, MAX_PROBED);
     this.#probedAtMs = nowMs;
     this.#checkAtMs = nowMs + CHECK_MS;
-    for (const { socket } of this.#probed) socket.setKeepAlive(PROBING);
+    for (const { socket } of this.#probed)
+      if (this.#unanswered.get(socket) !== socket.bytesRead) socket.setKeepAlive(PROBING);
   }
 
   #check(tcpTables: string, nowMs: number): void {
@@ -85,6 +91,9 @@ export class UnreachableClientDetector {
     const probed = this.#probed.filter(({ who }) => !calling.has(who.key));
     const sockets = probed.map(({ socket }) => socket);
     const dead = new Set(deadConnectionsAmong(sockets, tcpTables, MIN_SILENCE_MS));
+    for (const socket of sockets)
+      if (dead.has(socket)) this.#unanswered.set(socket, socket.bytesRead);
+      else this.#unanswered.delete(socket);
     const isSilent = ({ socket }: CallerConnection) => dead.has(socket) || hasTimedOut(socket.errored);
     const silent = probed.filter(isSilent).map(({ who }) => who.client);
     const working = [...calling.values(), ...probed.filter((one) => !isSilent(one)).map(({ who }) => who.client)];
