@@ -2,7 +2,7 @@
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { formatDuration } from '../../../../cluster-node/shared/contract/common/wording.ts';
-import type { AlertsView } from '../../../../electron/contract/model/alert-view.ts';
+import { type AlertsView, describeFiringAlert } from '../../../../electron/contract/model/alert-view.ts';
 import type { AlertTestResult } from '../../../../electron/contract/changes/alerts.ts';
 import { concernsCluster } from '../../../../electron/contract/incidents/incidents.ts';
 import type { ClusterView } from '../../../../electron/contract/model/model.ts';
@@ -123,7 +123,12 @@ function Firing({ cluster: { alerts, clusterId, nodes, health }, isSent }: { clu
   );
   const firing =
     isSent && alerts?.firing
-      ? alerts.firing.map((one) => ({ ...one, note: one.isSilenced ? ', silenced' : '', href: undefined }))
+      ? alerts.firing.map((one) => ({
+          ...one,
+          title: describeFiringAlert(one),
+          note: one.isSilenced ? ', silenced' : '',
+          href: undefined,
+        }))
       : open.map((one) => ({ ...one, sinceUnixMs: one.beganAtUnixMs, note: '', href: incidentUrl(one) }));
   if (!useEngineConnected() || (firing.length === 0 && health.level === 'unknown'))
     return <li className={row}>It is unknown what is firing.</li>;
