@@ -158,10 +158,10 @@ describe.runIf(noTerminals === '').each([80, 100])('the CLI output at %i columns
     return incidents.find(({ kind }) => kind === 'writesStopped')?.incidentId;
   }
 
-  it('of an incident begins with its title, duration, cause and what to do', async () => {
+  it('of an incident begins with its title, duration, cause, last error and what to do', async () => {
     const { lines } = await record(`incident show ${await outageId()}`, { varies: true });
-    expect(lines.slice(0, 5).join('\n')).toMatch(/^Incident \d+: .*\nIt began .*\nCause: .*\nWhat to do: /s);
     await succeeds('node start node-2');
+    expect(lines.slice(0, 7).join('\n')).toMatch(/^Incident .*\nIt began .*\nCause: .*\nLast error .*\nWhat to do: /s);
   });
 
   it('of a node replacement says what is left on the old host, and names the step at which the cleanup fails', async () => {
