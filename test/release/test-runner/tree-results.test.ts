@@ -155,6 +155,13 @@ describe('with cached test results, after a change', () => {
     expect(open().pending([...CI, ...OTHERS])).toEqual([...CI, ...affected]);
   });
 
+  it('of any page, a test that computes the whole name of a page runs again', () => {
+    write(MANUAL, 'read(`docs/${page}.md`);');
+    open().add({ ...PASS, name: MANUAL }, { ...PASS, name: NODE });
+    change('docs/concepts/changes.md');
+    expect(open().pending([MANUAL, NODE])).toEqual([MANUAL]);
+  });
+
   it('that deletes a module, the tests that import it run again', () => {
     open().add({ ...PASS, name: NODE }, { ...PASS, name: ENGINE });
     rmSync(join(tree, 'test/fixtures/b.ts'));

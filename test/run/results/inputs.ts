@@ -36,7 +36,7 @@ const TEST_FILE = /\.test\.tsx?$/;
 const COMMENT_LINE = /^\s*(\/\/|\/\*\*|\* ).*/gm;
 const TYPE_IMPORT = /^(import|export) type (\{[^}]*\}|\w+|\* as \w+) from '.*/gm;
 const RELATIVE_PATH = /(?<=['"])\.\.?\/[\w./-]+/g;
-const ANY_PATH = /[\w.-]*[./][\w./-]+/g;
+const ANY_PATH = /[\w.-]*[./][\w./-]*/g;
 
 interface Scope {
   /** The modules at which the step begins. */
@@ -133,8 +133,8 @@ export class StepInputs {
         .filter((one) => /\w/.test(one))
         // In `${root}/docs`, the path begins with a slash.
         .flatMap((one) => [posix.join(posix.dirname(file), one), one.replace(/^\.?\//, '')])
-        // A key such as "app/" is no directory.
-        .filter((one) => this.#files.has(one) || /\/./.test(one));
+        // A key such as "app/" is no directory, but `docs/${page}.md` may be any page.
+        .filter((one) => this.#files.has(one) || /\/./.test(one) || one === 'docs/');
       const reaches = [...paths, ...programs.map(([, one]) => one)].flatMap((one) => this.#filesAt(one));
       return { reaches: new Set(reaches), runs: sourcesRunBy(testCode) };
     });
