@@ -6,7 +6,7 @@
 import * as z from 'zod';
 import { isClosedIn } from '../../shared/contract/clients/standby.ts';
 import { tryParseJson } from '../../shared/contract/common/parse-json.ts';
-import type { NodeExitDetails } from '../../shared/contract/common/error-kinds.ts';
+import { type NodeExitDetails, nodeExitDetailsSchema } from '../../shared/contract/common/error-kinds.ts';
 import type { AlertSettings } from '../../shared/contract/services/alert-settings.ts';
 import { type AlertStatus, DEFAULT_ALERT_AFTER_MS } from '../../shared/contract/services/alerts.ts';
 import { type Alert, alertSchema, alertConditionOf, isAlertSilenced } from './alert.ts';
@@ -32,7 +32,10 @@ export interface AlerterInput {
 
 /** Drops an alert that cannot be parsed because its condition is unknown. */
 const alertsSchema = z.array(alertSchema.nullable().catch(null)).transform((all) => all.filter((one) => one !== null));
-const gossipSchema = z.object({ report: vitalsReportSchema, alerts: alertsSchema });
+/** A node does not wait for its exit notice to arrive, so the members that got it pass it on. */
+const exitsSchema = z.array(z.tuple([z.number(), nodeExitDetailsSchema]).readonly()).catch([]);
+const gossipSchema = z.object({ report: vitalsReportSchema.extend({ exits: exitsSchema }), alerts: alertsSchema });
+type SharedReport = z.infer<typeof gossipSchema>['report'];
 
 export type VitalsChannel = 'peerLink' | 'clientPort';
 
@@ -52,7 +55,7 @@ export class Alerter {
   readonly #board: AlertTable;
   readonly #heard = new Map<
     number,
-    { readonly report: VitalsReport; readonly atMs: number; readonly way: VitalsChannel }
+    { readonly report: SharedReport; readonly atMs: number; readonly way: VitalsChannel }
   >();
   /** The exit notices of the members that have not reported since. */
   readonly #exits = new Map<number, { readonly exit: NodeExitDetails; readonly atMs: number }>();
@@ -123,7 +126,7 @@ export class Alerter {
       self,
       members,
       reports,
-      exits: new Map(exits),
+      exits: new Map([...peers.flatMap(([, report]) => report.exits), ...exits]),
       hasStoodStill: passedMs > 2 * MAX_STEP_MS,
       atUnixMs: unixMs,
     });
@@ -168,7 +171,7 @@ export class Alerter {
     const failing = this.status.failures.map(({ receiver }) => receiver);
     const sending = this.#couriers.filter((one) => one.isSendingNews).map(({ receiver }) => receiver.name);
     const ledForMs = this.#ledForMs(this.isServed, afterMs);
-    return gossipOf({ ...vitals, revision: this.#revision, ledForMs, failing, sending }, this.#board.alerts);
+    return gossipOf({ ...vitals, revision: this.#revision, ledForMs, failing, sending, exits }, this.#board.alerts);
   }
 
   get status(): AlertStatus {
@@ -227,7 +230,7 @@ export class Alerter {
 }
 
 /** Leaves out the least urgent alerts if they do not fit. null: not even the report fits. */
-function gossipOf(report: VitalsReport, alerts: readonly Alert[]): string | null {
+function gossipOf(report: SharedReport, alerts: readonly Alert[]): string | null {
   const text = JSON.stringify({ report, alerts });
   if (Buffer.byteLength(text) <= GOSSIP_BYTES) return text;
   return alerts.length === 0 ? null : gossipOf(report, alerts.slice(0, Math.floor(alerts.length * 0.8)));

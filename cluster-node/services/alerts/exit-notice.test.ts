@@ -40,6 +40,13 @@ test('a node that exits tells its peers why, and their node-down alert includes 
   ]);
 });
 
+test("the node that sends the alert knows why a node exited even if only another peer got the node's notice", async () => {
+  exit([3], null);
+  site.alerter(2).hear(3, formatExitNotice(diskFailed));
+  await site.run(25);
+  expect(textsOf('nodeDown')).toEqual([expect.stringContaining('node-3 exited after a disk error.')]);
+});
+
 test('the only node left sends a lost-quorum alert with the exit reasons that the other nodes sent as they exited', async () => {
   exit([2, 3], diskFailed);
   await site.run(10);
