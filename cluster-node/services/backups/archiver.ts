@@ -12,6 +12,7 @@ import type {
   ArchiverState,
   ArchiveHeads,
 } from '../../shared/contract/services/archiving.ts';
+import { NETWORK_BYTES_PER_MS } from './job-limits.ts';
 import { type PeerGossipLinks, PeerStateGossip } from './peer-states.ts';
 import {
   backupNeededAfterUnixMs,
@@ -58,8 +59,6 @@ const MAX_CUTS = 64;
 /** A node whose attempt has failed is least preferred for this long. */
 const FAILURE_KEPT_MS = 3_600_000;
 const TROUBLE_AFTER_MS = 120_000;
-/** The slowest rate at which a transfer counts as working. */
-export const NETWORK_BYTES_PER_MS = 64;
 /** A call to the destination hangs if it takes this much longer than its bytes need. */
 const HANGS_AFTER_MS = 30_000;
 

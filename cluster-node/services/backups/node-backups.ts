@@ -41,14 +41,15 @@ import {
   strictArchiveSearch,
   withLogPointChecksums,
 } from './archive-history.ts';
-import { type LogArchiver, NETWORK_BYTES_PER_MS } from './archiver.ts';
+import type { LogArchiver } from './archiver.ts';
 import { fetchBackupInventory, serveBackupRequest } from './exchange.ts';
 import type { BackupSource, HeldSeed } from './held-seed.ts';
+import { backupJobTimeoutMs, DISK_BYTES_PER_MS, MAX_BACKUP_JOB_MS, NETWORK_BYTES_PER_MS } from './job-limits.ts';
 import { LocalBackups } from './local-backups.ts';
 import type { BackupPolicy } from './needs.ts';
 import { type ArchiverLogSource, createArchiver, prepareFinalSegment } from './node-archiving.ts';
 import { NodeBackupVerification } from './node-verification.ts';
-import { MAX_BACKUP_JOB_MS, spawnBackupJob } from './run-job.ts';
+import { spawnBackupJob } from './run-job.ts';
 import { BackupScheduler, type BackupSchedulerDeps } from './scheduler.ts';
 import { MAX_SEGMENT_PRUNING_MS } from './segment-jobs.ts';
 import { sendToBackupDestination } from './sender.ts';
@@ -97,10 +98,6 @@ export interface NodeBackupsDeps {
   /** null: the log is not archived. */
   readonly log: ArchiverLogSource | null;
 }
-
-/** The slowest rate at which a job counts as working. */
-const DISK_BYTES_PER_MS = 1024;
-const MIN_JOB_MS = 120_000;
 
 export class NodeBackups {
   readonly #deps: NodeBackupsDeps;
@@ -497,7 +494,7 @@ export class NodeBackups {
     this.#pruning = { atUnixMs: Date.now(), ...(reason !== '' && { warning }) };
   }
 
-  #limits(forBytesMs: number) {
-    return { timeoutMs: Math.min(MIN_JOB_MS + forBytesMs, MAX_BACKUP_JOB_MS), signal: this.#closed.signal };
+  #limits(transferMs: number) {
+    return { timeoutMs: backupJobTimeoutMs(transferMs), signal: this.#closed.signal };
   }
 }

@@ -9,7 +9,6 @@ import type { ByteChunks } from './store.ts';
 
 const MAX_STDERR = 1500;
 const EXIT_MS = 5000;
-export const MAX_BACKUP_JOB_MS = 86_400_000;
 
 export interface BackupJobLimits {
   readonly timeoutMs: number;

@@ -20,7 +20,8 @@ import {
 import { writeAndWait } from './exchange.ts';
 import { splitOffFirstLine, readToEndMarker, withEndMarker } from './job-input.ts';
 import { isOnLocalDisk } from './mounts.ts';
-import { type BackupJobLimits, MAX_BACKUP_JOB_MS, spawnBackupJob, backupJobTimeoutError } from './run-job.ts';
+import { MAX_BACKUP_JOB_MS } from './job-limits.ts';
+import { type BackupJobLimits, spawnBackupJob, backupJobTimeoutError } from './run-job.ts';
 import type { ByteChunks } from './store.ts';
 
 const LAST_WORD_MS = 2000;
